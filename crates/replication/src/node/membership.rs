@@ -1,21 +1,34 @@
-//! Changes the cluster's servers while it runs. `docs/internals/membership.md` explains the protocol and why
-//! it is safe.
+//! Adds and removes the cluster's servers while it runs. `docs/internals/membership.md` explains
+//! the protocol and why it is safe.
 //!
-//! The *roster* is the numbered list of the cluster's members, and its voters decide the next one by Paxos. A change of
-//! voters takes two rosters. The first *opens* the change by naming the next voters too. Each server then sends its
-//! *mark*, which says what it holds. Once everything in the marks is on a majority of the next voters, the second roster
-//! *closes* the change.
+//! The *roster* is the numbered list of the cluster's members, and its voters decide the next one
+//! by Paxos. A change of voters takes two rosters. The first *opens* the change by naming the next
+//! voters too. Each server then sends its *mark*, which lists the events and files that it holds.
+//! Once everything in the marks is on a majority of the next voters, the second roster *closes* the
+//! change.
+//!
+//! This file has the state, [`Membership`], and receives, saves and announces rosters. A roster
+//! takes effect as soon as it is known, and is passed on once it is on disk. `Node` calls the
+//! methods here and passes its [`Broadcast`], through which they send frames and write to the disk.
+//!
+//! These terms are used here and in the child modules:
+//!
+//! - A *disk* is the ID of a member's data directory (a [`ServerId`]), and identifies the member. A
+//!   disk is *healthy* if it still has everything that it ever acknowledged.
+//! - A *view* is a roster together with its members' current addresses and sites.
+//! - An *era* is a series of rosters. When a majority is lost, a *recovery* starts a new era.
+//! - A *fixed list* is a list of servers in the configuration. A server that uses one has no
+//!   roster, and nothing happens here until `chatty-server adopt` gives it one.
+//!
+//! The child modules are:
 //!
 //! - `admission.rs`: which servers may link, and whose rosters are believed
 //! - `rivals.rs`: servers of this chat that serve users in another cluster
 //! - `requests.rs`: the operator's changes, and when they are refused
 //! - `paxos.rs`, `voting.rs`: deciding the next roster
 //! - `marks.rs`, `marked_files.rs`: what must be copied before the voters change
-//! - `changing.rs`: promoting newcomers, and closing or reverting an open change
+//! - `changing.rs`: promoting joining members, and closing or reverting an open change
 //! - `model_checking.rs`: the protocol without a clock (needs the `models` feature)
-//!
-//! A roster takes effect as soon as it is known, and is passed on once it is on disk. A server with a fixed list of
-//! servers in its configuration has no roster, and nothing happens here until `chatty-server adopt` gives it one.
 
 mod admission;
 mod changing;
@@ -57,24 +70,40 @@ use voting::Voting;
 /// This server's relation to the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum MemberStatus {
-    /// It is a member. A server in a fixed list is always [`Stage::Full`].
+    /// This server is a member. A server in a fixed list is always [`Stage::Full`].
     Member(Stage),
-    /// It is no longer a member, but a majority of the voters may not know that yet.
+    /// This server is no longer a member, but a majority of the voters may not know that yet.
     Departing,
-    /// It has been removed. It should delete its keys and exit.
+    /// This server has been removed. It should delete its keys and exit.
     Removed,
-    /// A recovery has started a new era without it. It should exit and keep everything.
+    /// A recovery has started a new era without this server. It should exit and keep everything.
     Excluded,
 }
 
-/// A linked server.
+/// What this server knows about a linked server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct LinkedPeer {
-    /// The roster on its disk, once it has sent it.
+    /// The roster on the peer's disk, or `None` until the peer has sent a roster on this link.
     roster: Option<RosterId>,
     peer: Peer,
-    /// Whether its disk is healthy according to its last signed roster, or `None` until it has sent one.
+    /// Whether the peer's disk is healthy. This comes with each roster, and is `None` until then.
     is_healthy: Option<bool>,
+}
+
+/// Where a mark or a Paxos message comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum Source {
+    ThisServer,
+    Peer(LinkId),
+}
+
+/// A peer's roster that contradicts this server's: they differ, but neither may replace the other.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Conflict {
+    /// The peer's disk.
+    disk: ServerId,
+    /// The explanation for the operator.
+    message: String,
 }
 
 /// One server's part in the roster protocol.
@@ -86,21 +115,22 @@ pub struct Membership {
     state: Option<Arc<StoredRoster>>,
     /// The newest `state` that is on disk.
     saved: Option<Arc<StoredRoster>>,
-    /// What the peers were last told.
+    /// The roster that was last sent to the peers, or `None` until a roster is on disk.
     announced: Option<SignedRoster>,
     peers: BTreeMap<LinkId, LinkedPeer>,
     /// The members that still use a fixed list, each with the voters of its list.
     unadopted: BTreeMap<ServerId, BTreeSet<ServerName>>,
     /// The members that have stored this server's removal.
-    informed: BTreeSet<ServerId>,
-    /// The last server whose roster contradicted ours, and how.
-    conflict: Option<(ServerId, String)>,
-    /// The rivals that were met since the driver last asked.
+    removal_holders: BTreeSet<ServerId>,
+    /// The latest contradiction between a peer's roster and ours.
+    conflict: Option<Conflict>,
+    /// The rivals that were met since the last call of [`Self::take_rivals`].
     rivals: BTreeMap<ServerName, Rival>,
-    /// The lowest generation for a disk that is joining.
-    generation_min: Option<(ServerId, Generation)>,
-    /// Whether the links must be reopened once the roster is on disk, because this server has adopted its first roster
-    /// or a recovery has made its disk healthy.
+    /// A disk that is about to join, and the lowest generation that its certificate may get. See
+    /// [`Self::reserve_generation`].
+    reserved_generation: Option<(ServerId, Generation)>,
+    /// Whether the links must be reopened once the roster is on disk, because this server has
+    /// adopted its first roster or a recovery has made its disk healthy.
     must_relink: bool,
     voting: Voting,
     marks: Marks,
@@ -110,7 +140,8 @@ pub struct Membership {
 }
 
 impl Membership {
-    /// Resumes from the disk, and applies its roster to `broadcast`.
+    /// Creates the state from what was loaded from disk. If that includes a roster, it is applied
+    /// to `broadcast`.
     pub fn new(
         me: &ServerIdentity,
         loaded: &LoadedState,
@@ -125,10 +156,10 @@ impl Membership {
             announced: None,
             peers: BTreeMap::new(),
             unadopted: BTreeMap::new(),
-            informed: BTreeSet::new(),
+            removal_holders: BTreeSet::new(),
             conflict: None,
             rivals: BTreeMap::new(),
-            generation_min: None,
+            reserved_generation: None,
             must_relink: false,
             voting: Voting::default(),
             marks: Marks::default(),
@@ -146,12 +177,14 @@ impl Membership {
     fn resume(&mut self, broadcast: &mut Broadcast, now: Time, state: &Arc<StoredRoster>) {
         broadcast.set_view(&state.view);
         if self.status() == MemberStatus::Member(Stage::Joining) {
-            // The folder may come from an earlier membership, even from another era.
+            // The data directory may come from an earlier membership, even from another era. So its
+            // records of what the peers hold can't be trusted.
             broadcast.forget_peer_disks();
         }
 
         if self.is_entering_era(state) {
-            // A crash may have come between the roster and the rest of its batch.
+            // The roster is synced before the rest of its batch, so a crash may have kept the
+            // roster and lost the reset. Saving the roster again makes `persisted` record the era.
             reset_for_new_era(broadcast);
             broadcast.save_roster(state.clone());
         }
@@ -160,18 +193,18 @@ impl Membership {
         self.schedule_check(now);
     }
 
-    /// The state on disk, or `None` with a fixed list.
+    /// The roster and the vote that are on disk, or `None` with a fixed list.
     pub const fn saved(&self) -> Option<&Arc<StoredRoster>> {
         self.saved.as_ref()
     }
 
-    /// What this server's `Hello` carries.
+    /// The roster that was last sent to the peers. The `Hello` that opens a link carries it too.
     pub const fn announced(&self) -> Option<&SignedRoster> {
         self.announced.as_ref()
     }
 
-    /// The linked members that have this server's announced roster on disk. A removed server needs to know who has
-    /// stored its removal, and may be unable to reach those members itself.
+    /// The linked members that have this server's announced roster on disk. A removed server needs
+    /// to know who has stored its removal, and may be unable to reach those members itself.
     pub fn roster_holders(&self) -> impl Iterator<Item = ServerId> {
         let announced = self.announced.as_ref().map(|signed| signed.view.roster.id);
         self.peers
@@ -180,20 +213,26 @@ impl Membership {
             .map(|linked| linked.peer.server)
     }
 
-    /// The roster by which this server counts. It may not be on disk yet.
+    /// The newest roster, or `None` with a fixed list. This server counts majorities by it, even if
+    /// it is not on disk yet.
     pub fn roster(&self) -> Option<&Arc<Roster>> {
         self.state.as_ref().map(|state| &state.view.roster)
     }
 
     /// The newest roster, or `None` if it is not on disk yet.
-    fn settled_roster(&self) -> Option<Arc<Roster>> {
+    fn durable_roster(&self) -> Option<Arc<Roster>> {
         let saved = &self.saved.as_ref()?.view.roster;
         self.roster().filter(|roster| roster.id == saved.id).cloned()
     }
 
-    /// Describes a roster that contradicts this server's, if one was met.
+    /// Whether the newest roster, addresses and vote are all on disk.
+    fn is_state_saved(&self) -> bool {
+        self.state == self.saved
+    }
+
+    /// The message for the operator, if a peer has sent a roster that contradicts this server's.
     pub fn conflict(&self) -> Option<&str> {
-        self.conflict.as_ref().map(|(_, message)| message.as_str())
+        self.conflict.as_ref().map(|conflict| conflict.message.as_str())
     }
 
     /// This server's relation to the cluster.
@@ -204,12 +243,14 @@ impl Membership {
             return MemberStatus::Member(member.stage);
         }
 
-        // The remaining voters may be unable to decide the removal again without this server.
+        // The roster lacks this server. It must stay until a majority of the remaining voters have
+        // stored that, because they may be unable to decide the removal again without it.
         let is_removal_stored =
-            roster.has_majority(&roster.voters, |disk| self.informed.contains(&disk));
-        if self.state != self.saved {
+            roster.has_majority(&roster.voters, |disk| self.removal_holders.contains(&disk));
+        if !self.is_state_saved() {
             MemberStatus::Departing
         } else if roster.id.era != state.member_era {
+            // This server was never a member of the roster's era.
             MemberStatus::Excluded
         } else if is_removal_stored || bug!(LeavesAtOnce) {
             MemberStatus::Removed
@@ -229,12 +270,14 @@ impl Membership {
         self.unadopted =
             self.peers.values().map(|linked| (linked.peer.server, voters.clone())).collect();
 
-        // Peers that already have a roster sent it before this server could verify it. New links make them send it again.
+        // Peers that already have a roster sent it before this server could verify it. New links
+        // make them send it again.
         self.must_relink = true;
         self.apply(broadcast, now, state);
     }
 
-    /// Handles a new link. Call it before [`Broadcast::link_up`], so that the roster goes first.
+    /// Handles a new link. Call it before [`Broadcast::link_up`], so that the peer gets the roster
+    /// before any acknowledgement.
     pub fn link_up(&mut self, broadcast: &mut Broadcast, link: LinkId, peer: &Peer) {
         self.peers.insert(link, LinkedPeer { peer: peer.clone(), is_healthy: None, roster: None });
         if let Some(signed) = &self.announced {
@@ -266,7 +309,7 @@ impl Membership {
 
         match frame {
             Frame::Roster(signed) if self.state.is_some() => {
-                self.receive(broadcast, now, &peer, &signed)?;
+                self.receive_roster(broadcast, now, &peer, &signed)?;
                 let roster = Some(signed.view.roster.id);
                 let is_healthy = Some(signed.is_healthy);
                 self.peers.insert(link, LinkedPeer { roster, peer, is_healthy });
@@ -274,19 +317,20 @@ impl Membership {
             Frame::Mark(mark) if self.accepts_mark(mark.roster, peer.server) => {
                 self.marks.receive(broadcast, link, peer.server, mark);
             }
-            Frame::Vote(message) => self.on_vote(broadcast, now, Some(link), message),
+            Frame::Vote(message) => self.on_vote(broadcast, now, Source::Peer(link), message),
             _ => {}
         }
         Ok(())
     }
 
     /// Whether a mark is for the current roster, and comes from a disk whose mark is needed.
-    fn accepts_mark(&self, marked: RosterId, disk: ServerId) -> bool {
-        self.roster().is_some_and(|roster| roster.id == marked && self.needs_mark(roster, disk))
+    fn accepts_mark(&self, mark_roster: RosterId, disk: ServerId) -> bool {
+        let Some(roster) = self.roster() else { return false };
+        roster.id == mark_roster && self.needs_mark(roster, disk)
     }
 
-    /// Handles a completed write, before anything in it is announced. Returns the links that must
-    /// be closed, with the reasons.
+    /// Handles a completed write. Call it before any event in the batch is acknowledged, so that
+    /// the peers get the roster first. Returns the links that must be closed, with the reasons.
     pub fn persisted(&mut self, broadcast: &mut Broadcast, batch: &Batch) -> Vec<(LinkId, String)> {
         let Some(state) = &batch.roster else { return Vec::new() };
         self.saved = Some(state.clone());
@@ -294,7 +338,8 @@ impl Membership {
             self.announce(broadcast);
         }
 
-        // The reset for a new era is on disk with this batch, so the era can now be recorded as entered.
+        // If the batch has a roster of a new era, then the effects of `reset_for_new_era` are on
+        // disk too. The era can now be recorded as entered.
         let era = state.view.roster.id.era;
         if let Some(newest) = self.state.clone()
             && newest.view.roster.id.era == era
@@ -303,24 +348,29 @@ impl Membership {
             self.store(broadcast, StoredRoster { member_era: era, ..StoredRoster::clone(&newest) });
         }
 
-        let relink = self.state == self.saved && std::mem::take(&mut self.must_relink);
-        self.links_to_close(relink)
+        let closes_all = self.must_relink && self.is_state_saved();
+        if closes_all {
+            self.must_relink = false;
+        }
+        self.links_to_close(closes_all)
     }
 
-    /// The links whose servers are no longer admitted, with the reasons. With `relink`, all other links are included too.
-    fn links_to_close(&self, relink: bool) -> Vec<(LinkId, String)> {
+    /// The links whose servers are no longer admitted, with the reasons. With `closes_all`, all
+    /// other links are included too.
+    fn links_to_close(&self, closes_all: bool) -> Vec<(LinkId, String)> {
         let mut closing = Vec::new();
         for (link, linked) in &self.peers {
             if let Err(reason) = self.admits(&linked.peer) {
                 closing.push((*link, reason));
-            } else if relink {
+            } else if closes_all {
                 closing.push((*link, "reconnecting with a new roster".to_owned()));
             }
         }
         closing
     }
 
-    /// Ends a tick. Call it before [`Broadcast::flush`].
+    /// Ends a tick: sends this server's mark and its votes, and proposes the next roster if that is
+    /// due. Call it before [`Broadcast::flush`].
     pub fn flush(&mut self, broadcast: &mut Broadcast, now: Time) {
         let Some(announced) = &self.announced else { return };
         if announced.is_healthy != broadcast.is_healthy() {
@@ -337,7 +387,7 @@ impl Membership {
         self.send_responses(broadcast, now);
     }
 
-    /// When [`Self::flush`] has something to do.
+    /// When [`Self::flush`] must be called next, or `None` if no timer is running.
     pub fn next_deadline(&self) -> Option<Time> {
         if self.announced.is_some() { self.check_at } else { None }
     }
@@ -358,10 +408,10 @@ impl Membership {
         self.announced = Some(signed);
     }
 
-    /// Applies a roster that this server decided, by its ballot or by a recovery.
-    fn decided(&mut self, broadcast: &mut Broadcast, now: Time, roster: Arc<Roster>) {
+    /// Applies a roster that this server decided, as the Paxos proposer or by a recovery.
+    fn apply_decided(&mut self, broadcast: &mut Broadcast, now: Time, roster: Arc<Roster>) {
         self.learn(broadcast, now, &ClusterView { roster, addresses: BTreeMap::new() });
-        self.changing.lead();
+        self.changing.record_own_decision();
     }
 
     /// Takes whatever is newer in another view: its roster, and each address.
@@ -374,7 +424,7 @@ impl Membership {
         }
     }
 
-    /// Makes a new view take effect.
+    /// Makes the view in `state` take effect, and queues `state` for the next write.
     fn apply(&mut self, broadcast: &mut Broadcast, now: Time, state: StoredRoster) {
         let old = self.roster().cloned();
         let new = state.view.roster.clone();
@@ -387,28 +437,33 @@ impl Membership {
         }
 
         if old.as_ref().is_some_and(|old| old.id.era != new.id.era) {
-            self.must_relink |= !broadcast.is_healthy();
+            if !broadcast.is_healthy() {
+                // The reset is about to declare this disk healthy.
+                self.must_relink = true;
+            }
             reset_for_new_era(broadcast);
         }
 
         self.unadopted.retain(|disk, _| new.member(*disk).is_some());
-        self.informed.retain(|disk| new.member(*disk).is_some());
+        self.removal_holders.retain(|disk| new.member(*disk).is_some());
 
         // Ballots, marks and timers all belong to one roster.
         self.voting = Voting::default();
         self.marks = Marks::default();
         self.changing.restart(now, old.as_deref(), &new);
         self.schedule_check(now);
-        broadcast.log(Severity::Info, describe(&new));
+        broadcast.log(Severity::Info, describe_roster(&new));
     }
 
-    /// Whether this server is a member of an era for which its database may not have been reset.
+    /// Whether this server is a member of the roster's era, but has not recorded that in
+    /// `member_era` yet. Until it has, the effects of [`reset_for_new_era`] may not be on disk.
     fn is_entering_era(&self, state: &StoredRoster) -> bool {
         let roster = &state.view.roster;
         roster.id.era != state.member_era && roster.member(self.me.server).is_some()
     }
 
-    /// Queues the state for the next write, which syncs it before the rest of its batch.
+    /// Replaces the state, and queues it for the next write, which syncs it before the rest of its
+    /// batch.
     fn store(&mut self, broadcast: &mut Broadcast, state: StoredRoster) {
         let state = Arc::new(state);
         broadcast.save_roster(state.clone());
@@ -420,15 +475,20 @@ impl Membership {
         if disk == self.me.server {
             return broadcast.is_healthy();
         }
+
+        // A rolled-back disk was found to hold less than it once announced.
         if broadcast.is_rolled_back(disk) {
             return false;
         }
 
-        let mut links = self.peers.iter().filter(|(_, linked)| linked.peer.server == disk);
-        links.any(|(link, linked)| linked.is_healthy == Some(true) && !broadcast.is_suspect(*link))
+        self.peers.iter().any(|(link, linked)| {
+            let is_responding = !broadcast.is_suspect(*link);
+            linked.peer.server == disk && linked.is_healthy == Some(true) && is_responding
+        })
     }
 
-    /// Whether a member's site allows it to have a vote. It need not have one now.
+    /// Whether a member is eligible to be a voter, whether or not it is one now. A member outside
+    /// the main site is eligible only if the operator has asked for that.
     fn may_vote(&self, disk: ServerId) -> bool {
         self.state.as_ref().is_none_or(|state| state.view.may_vote(disk))
     }
@@ -439,19 +499,20 @@ impl Membership {
     }
 }
 
-/// Forgets all losses of data, because the survivors of a recovery count as healthy with whatever they have.
+/// Forgets all losses of data, because the survivors of a recovery count as healthy with whatever
+/// they have.
 fn reset_for_new_era(broadcast: &mut Broadcast) {
     broadcast.declare_healthy();
     broadcast.forget_peer_disks();
 }
 
 /// Joins names with commas.
-fn list<'a>(names: impl IntoIterator<Item = &'a ServerName>) -> String {
+fn join_names<'a>(names: impl IntoIterator<Item = &'a ServerName>) -> String {
     names.into_iter().map(ServerName::as_str).collect::<Vec<_>>().join(", ")
 }
 
-/// A roster as a log message.
-fn describe(roster: &Roster) -> String {
+/// Formats a roster for the server's log.
+fn describe_roster(roster: &Roster) -> String {
     let members = roster.members.iter().map(|member| match member.stage {
         Stage::Joining => format!("{} (joining)", member.name),
         Stage::Full => member.name.to_string(),
@@ -459,9 +520,9 @@ fn describe(roster: &Roster) -> String {
     });
     let members = members.collect::<Vec<_>>().join(", ");
 
-    let voters = list(&roster.voters);
+    let voters = join_names(&roster.voters);
     let next = match &roster.next_voters {
-        Some(next_voters) => format!(", changing to {}", list(next_voters)),
+        Some(next_voters) => format!(", changing to {}", join_names(next_voters)),
         None => String::new(),
     };
 

@@ -1,4 +1,11 @@
 //! Connects the roster protocol ([`super::membership`]) to the rest of the node.
+//!
+//! When a new roster reaches the disk, the node closes the links that no longer fit it, and checks
+//! its clock against the new voters.
+//!
+//! This file also tracks whether this server is itself joining or leaving. When the operator
+//! removes it, the chat layer moves its clients to other servers, and reports each stage of that as
+//! a [`Departure`].
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::roster::Stage;
@@ -12,18 +19,19 @@ use crate::store::Batch;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[doc(hidden)]
 pub enum Departure {
-    /// It accepts no new clients.
+    /// The server is sending its clients to other servers, and accepts no new ones.
     MovingClients,
-    /// It accepts no writes either.
+    /// The clients have had time to move, and the server now rejects writes too.
     Closed,
 }
 
 impl Node {
-    /// Whether this server still has to catch up before it may accept its first client.
+    /// Whether this server is a new member that must still catch up before it may accept clients.
     pub(crate) fn is_joining(&self) -> bool {
         self.membership.status() == MemberStatus::Member(Stage::Joining) && !bug!(JoinerServes)
     }
 
+    /// Whether this server is leaving the cluster, and has stopped accepting clients.
     #[doc(hidden)]
     pub const fn is_departing(&self) -> bool {
         self.departure.is_some()
@@ -34,27 +42,35 @@ impl Node {
     pub fn set_departure(&mut self, departure: Option<Departure>) {
         self.departure = departure;
         if departure == Some(Departure::Closed) {
+            // This server's log can't grow any more. So the roster protocol may now tell the others
+            // what they must copy before it leaves.
             self.membership.handed_over();
         }
     }
 
-    /// Passes on a roster that has reached the disk, and closes the links that it excludes.
+    /// Handles a completed write. If the batch has a roster, this sends the roster to the peers,
+    /// and closes the links that it excludes.
     pub(super) fn roster_persisted(&mut self, now: Now, batch: &Batch) {
         if batch.roster.is_none() {
             return;
         }
 
-        for (link, reason) in self.membership.persisted(&mut self.broadcast, batch) {
+        // `cut_off` closes one link. It has nothing to do with a server that has lost its majority.
+        let links_to_close = self.membership.persisted(&mut self.broadcast, batch);
+        for (link, reason) in links_to_close {
             self.cut_off(now, link, reason);
         }
 
-        // A link's kind is set when it opens, so a change of site needs a new link.
+        // Whether a link is within a site or between sites is fixed when it opens. So a link must
+        // be reopened if either end has moved to another site.
         for link in self.broadcast.moved_links() {
             self.cut_off(now, link, "reconnecting after a change of site".into());
         }
 
-        // The members and voters may have changed, and with them the clocks that count.
-        self.clock.allow_drift(super::timekeeping::allows_drift(&self.broadcast));
+        // The members' versions decide whether servers may correct their clocks, and the voters'
+        // clocks decide whether this server is fenced. The new roster may change both.
+        let may_correct_clocks = super::timekeeping::allows_drift(&self.broadcast);
+        self.clock.allow_drift(may_correct_clocks);
         self.judge_clock(now);
     }
 }

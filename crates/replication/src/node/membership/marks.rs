@@ -1,9 +1,19 @@
-//! Exchanges marks, which say what must be copied before the voters change. A server's *mark* is its version vector at
-//! some time after the roster reached its disk.
+//! Exchanges marks, which say what must be copied before the voters change, or before a joining
+//! server becomes a full member.
 //!
-//! Every later acknowledgement from that server follows the roster on the same stream, so the receiver counts it by the
-//! new roster. Whatever was counted as replicated by an older roster is therefore in the mark of at least one server in
-//! any majority of the old voters. The same holds for claims to files, which are in `marked_files.rs`.
+//! When a roster starts such a change, each server first saves that roster and sends it to its
+//! peers. It then sends its version vector, followed by a `Mark` frame. That vector is the server's
+//! *mark*. This file sends and collects the marks, and `changing.rs` waits until the events in them
+//! are copied.
+//!
+//! The marks include every event that was reported as replicated under an older roster. A server's
+//! acknowledgements travel on the same stream as its roster, so only those from before its mark are
+//! counted by the older roster. Such an event was therefore on a majority of the old voters before
+//! they marked, and any majority of marks overlaps that majority. The same holds for files, which
+//! are in `marked_files.rs`.
+//!
+//! A member is identified by its *disk*, the ID of its data directory. A log is *forked* if two
+//! different events have the same number in it. Such a log can't be copied.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,31 +24,36 @@ use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::frame::Frame;
 use chatty_protocol::wire::membership::Mark;
 
-use super::{MarkedFiles, MemberStatus, Membership};
+use super::{MarkedFiles, MemberStatus, Membership, Source};
 use crate::broadcast::Broadcast;
 
 /// One server's mark.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct ServerMark {
     disk: ServerId,
+    /// Whether the disk still has everything that it ever acknowledged.
     is_healthy: bool,
+    /// The events that the server held when it marked.
     vector: Vector,
+    /// The logs that the server knows to be forked.
     forked: Vec<Log>,
 }
 
 /// The marks for the current roster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Marks {
-    /// Each link's mark, and under `None` this server's own. A mark is forgotten with its link, because its server may
-    /// have been the only one with some of its events.
-    received: BTreeMap<Option<LinkId>, ServerMark>,
-    /// The links that have this server's current mark.
+    /// This server's own mark and those of its peers. A peer's mark is forgotten with its link,
+    /// because its server may have been the only one with some of its events.
+    by_source: BTreeMap<Source, ServerMark>,
+    /// The links on which this server's current mark has been sent.
     sent: BTreeSet<LinkId>,
+    /// The files in the marks that are still to be copied.
     pub(super) files: MarkedFiles,
 }
 
 impl Marks {
-    /// Makes this server's own mark. It is made again, and sent again, if the disk's health or the forks have changed.
+    /// Makes this server's own mark if it has none, or if the disk's health or the forked logs have
+    /// changed. The new mark must then be sent to all peers.
     fn update_own(
         &mut self,
         broadcast: &Broadcast,
@@ -46,14 +61,16 @@ impl Marks {
         is_healthy: bool,
         forked: &[Log],
     ) {
-        let own = self.received.get(&None);
+        let own = self.by_source.get(&Source::ThisServer);
         if own.is_some_and(|own| own.is_healthy == is_healthy && own.forked == forked) {
             return;
         }
 
         let vector = Vector::clone(broadcast.durable());
-        self.received
-            .insert(None, ServerMark { disk, is_healthy, vector, forked: forked.to_vec() });
+        let mark = ServerMark { disk, is_healthy, vector, forked: forked.to_vec() };
+        self.by_source.insert(Source::ThisServer, mark);
+
+        // Without a link, `whole_on` lists the files on this server's own disk.
         self.files.add(broadcast.files.whole_on(None));
         self.sent.clear();
     }
@@ -68,33 +85,39 @@ impl Marks {
     ) {
         let vector = broadcast.claimed_by(link);
         self.files.add(broadcast.files.whole_on(Some(link)));
-        self.received.insert(Some(link), ServerMark { disk, is_healthy, vector, forked });
+        self.by_source.insert(Source::Peer(link), ServerMark { disk, is_healthy, vector, forked });
     }
 
     pub(super) fn link_down(&mut self, link: LinkId) {
         self.sent.remove(&link);
         if !bug!(MarksOutliveLinks) {
-            self.received.remove(&Some(link));
+            self.by_source.remove(&Source::Peer(link));
         }
     }
 
     /// Whether this disk has marked, healthy or not.
     pub(super) fn has(&self, disk: ServerId) -> bool {
-        self.received.values().any(|mark| mark.disk == disk)
+        self.by_source.values().any(|mark| mark.disk == disk)
     }
 
-    /// Whether this disk has marked, and has everything that it ever acknowledged.
+    /// Whether this disk has marked, and has everything that it ever acknowledged. The mark's own
+    /// word is not enough if the disk was *rolled back*: found to hold less than it once announced.
     pub(super) fn has_healthy(&self, broadcast: &Broadcast, disk: ServerId) -> bool {
-        let mut marks = self.received.values().filter(|mark| mark.disk == disk);
+        let mut marks = self.by_source.values().filter(|mark| mark.disk == disk);
         marks.any(|mark| {
             (mark.is_healthy && !broadcast.is_rolled_back(disk)) || bug!(UnhealthyMarks)
         })
     }
 
-    /// The events in the marks of the disks for which `of` is true. Forked logs are left out, since they cannot be copied.
-    pub(super) fn events(&self, broadcast: &Broadcast, of: impl Fn(ServerId) -> bool) -> Vector {
+    /// The events in the marks of the disks for which `is_included` is true. Forked logs are left
+    /// out, since they cannot be copied.
+    pub(super) fn events(
+        &self,
+        broadcast: &Broadcast,
+        is_included: impl Fn(ServerId) -> bool,
+    ) -> Vector {
         let mut marked = Vector::new();
-        for mark in self.received.values().filter(|mark| of(mark.disk)) {
+        for mark in self.by_source.values().filter(|mark| is_included(mark.disk)) {
             marked.join(&mark.vector);
         }
 
@@ -106,13 +129,15 @@ impl Marks {
 
     /// Whether this server or one that has marked knows a log to be forked.
     pub(super) fn is_forked(&self, broadcast: &Broadcast, log: Log) -> bool {
-        broadcast.is_forked(log) || self.received.values().any(|mark| mark.forked.contains(&log))
+        broadcast.is_forked(log) || self.by_source.values().any(|mark| mark.forked.contains(&log))
     }
 }
 
 impl Membership {
-    /// Whether a change copies what this member holds. It doesn't wait for the backlog of a member at a site without a
-    /// vote, unless that member is leaving or is one of the old or next voters.
+    /// Whether a change uses this member's mark, and so copies what the member holds.
+    ///
+    /// It does for all members except those at a site without a vote, for whose backlog no change
+    /// waits. Even their mark is needed if they are leaving, or are among the old or next voters.
     pub(super) fn needs_mark(&self, roster: &Roster, disk: ServerId) -> bool {
         if self.may_vote(disk) || roster.is_voter(disk) {
             return true;
@@ -126,7 +151,7 @@ impl Membership {
 
     /// Sends this server's mark to the peers that lack it, if the roster calls for marks.
     pub(super) fn send_marks(&mut self, broadcast: &mut Broadcast) {
-        let Some(roster) = self.settled_roster() else { return };
+        let Some(roster) = self.durable_roster() else { return };
         if !self.should_mark(broadcast, &roster) {
             return;
         }
@@ -136,28 +161,32 @@ impl Membership {
         self.marks.update_own(broadcast, self.me.server, is_healthy, &forked);
 
         for link in self.peers.keys() {
-            // A mark covers the files that were claimed before it, so it waits until the link has the whole list.
-            let lacks_claims = broadcast.files.is_listing(*link) && !bug!(MarkBeforeFileList);
-            if lacks_claims || self.marks.sent.contains(link) {
+            // A mark covers only the files that were announced before it, so it waits until the
+            // peer has been sent the whole list of this server's files.
+            let lacks_file_list = broadcast.files.is_listing(*link) && !bug!(MarkBeforeFileList);
+            if lacks_file_list || self.marks.sent.contains(link) {
                 continue;
             }
             self.marks.sent.insert(*link);
 
-            // The frame has no vector of its own. The peer takes whatever was announced before it as the mark.
+            // The frame has no vector of its own. The peer takes whatever was announced before it
+            // as the mark.
             broadcast.send_vector(*link);
             let mark = Mark { roster: roster.id, is_healthy, forked: forked.clone() };
             broadcast.send_control(*link, Frame::Mark(mark));
         }
     }
 
-    /// Whether an open change or a newcomer needs marks, and this server is ready to give its own.
+    /// Whether a change of voters or a joining member needs marks, and this server is ready to give
+    /// its own.
     fn should_mark(&self, broadcast: &Broadcast, roster: &Roster) -> bool {
-        let has_joiner = roster.members.iter().any(|member| member.stage == Stage::Joining);
-        if roster.next_voters.is_none() && !has_joiner {
+        let has_joining_member = roster.members.iter().any(|member| member.stage == Stage::Joining);
+        if roster.next_voters.is_none() && !has_joining_member {
             return false;
         }
 
-        // A leaving server marks last, so that everything that it ever accepted is copied.
+        // A leaving server marks only once it has stopped accepting writes and has all of them on
+        // disk. Everything that it ever accepted is then copied.
         if self.status() == MemberStatus::Member(Stage::Leaving) {
             return self.changing.has_handed_over && broadcast.is_own_log_durable();
         }

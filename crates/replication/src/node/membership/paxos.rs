@@ -1,7 +1,10 @@
-//! Single-decree Paxos, without timers, links or disks. One instance decides one roster.
+//! Single-decree Paxos, without timers, links or disks, which `voting.rs` adds. One instance
+//! decides the roster that follows the current one.
 //!
-//! In the first phase, a proposer asks the voters to promise that they will reject lower ballots. In the second, it asks
-//! them to accept a roster. Each phase needs a majority. [`respond`] is the voter's part, and [`Proposal`] the proposer's.
+//! A *ballot* is one numbered attempt by a proposer. In the first phase, the proposer asks the
+//! voters to promise that they will reject lower ballots. In the second, it asks them to accept a
+//! roster. Each phase needs a majority. [`respond`] is the voter's part, and [`Proposal`] the
+//! proposer's. The requests and responses of both phases are variants of [`VoteStep`].
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,10 +14,12 @@ use chatty_protocol::types::id::ServerId;
 use chatty_protocol::types::roster::{Ballot, Roster, Vote};
 use chatty_protocol::wire::membership::VoteStep;
 
-/// Handles a proposer's request, and returns the response. `vote` must be on disk before the response is sent. Returns
-/// `None` if `request` is itself a response.
-pub(super) fn respond(vote: &mut Vote, ballot: Ballot, request: &VoteStep) -> Option<VoteStep> {
-    match request {
+/// Updates a voter's state, `vote`, for a proposer's request, and returns the response. Returns
+/// `None` if `step` is not a request.
+///
+/// `vote` must be on disk before the response is sent.
+pub(super) fn respond(vote: &mut Vote, ballot: Ballot, step: &VoteStep) -> Option<VoteStep> {
+    match step {
         VoteStep::Promise(_) | VoteStep::Accepted | VoteStep::Rejected(_) => None,
         _ if ballot < vote.promised && !bug!(PromiseBroken) => {
             Some(VoteStep::Rejected(vote.promised))
@@ -30,18 +35,27 @@ pub(super) fn respond(vote: &mut Vote, ballot: Ballot, request: &VoteStep) -> Op
     }
 }
 
-/// One ballot of a proposer.
+/// A proposer's state during one ballot.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Proposal {
     pub(super) ballot: Ballot,
     /// The roster to propose in the second phase.
     value: Arc<Roster>,
-    /// The ballot in which a voter accepted `value`, if it is not the proposer's own.
+    /// The earlier ballot in which a voter accepted `value`, or `None` while `value` is the
+    /// proposer's own roster.
     inherited_from: Option<Ballot>,
-    /// Whether a majority has promised, so that the second phase has begun.
-    is_prepared: bool,
+    phase: Phase,
     /// The voters that have agreed in the current phase.
     agreed: BTreeSet<ServerId>,
+}
+
+/// Which responses a proposer is collecting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Phase {
+    /// The first phase, which needs a majority of [`VoteStep::Promise`].
+    Prepare,
+    /// The second phase, which needs a majority of [`VoteStep::Accepted`].
+    Accept,
 }
 
 /// What a proposer does next.
@@ -59,29 +73,30 @@ pub(super) enum ProposalStep {
 impl Proposal {
     /// Starts a ballot. The caller sends [`VoteStep::Prepare`].
     pub(super) const fn new(ballot: Ballot, value: Arc<Roster>) -> Self {
-        Self { ballot, value, inherited_from: None, is_prepared: false, agreed: BTreeSet::new() }
+        Self { ballot, value, inherited_from: None, phase: Phase::Prepare, agreed: BTreeSet::new() }
     }
 
-    /// Handles a response to this ballot from a member of `current`.
+    /// Handles a voter's response to this ballot. `current` is the roster whose voters decide.
     pub(super) fn on_response(
         &mut self,
         current: &Roster,
         from: ServerId,
         response: VoteStep,
     ) -> ProposalStep {
-        match (response, self.is_prepared) {
+        match (response, self.phase) {
             (VoteStep::Rejected(promised), _) => return ProposalStep::Lost(promised),
-            (VoteStep::Promise(accepted), false) => {
-                // An accepted roster may have been decided, so the newest replaces ours.
+            (VoteStep::Promise(accepted), Phase::Prepare) => {
+                // A roster that a voter has accepted may already have been decided. So the proposer
+                // gives up its own for the one that was accepted in the highest ballot.
                 if let Some((ballot, value)) = accepted
-                    && Some(ballot) > self.inherited_from
+                    && self.inherited_from.is_none_or(|highest| ballot > highest)
                     && !bug!(AcceptedIgnored)
                 {
                     self.inherited_from = Some(ballot);
                     self.value = value;
                 }
             }
-            (VoteStep::Accepted, true) => {}
+            (VoteStep::Accepted, Phase::Accept) => {}
             // The response belongs to the other phase.
             _ => return ProposalStep::Wait,
         }
@@ -93,11 +108,12 @@ impl Proposal {
         }
 
         self.agreed.clear();
-        if self.is_prepared {
-            ProposalStep::Decided(self.value.clone())
-        } else {
-            self.is_prepared = true;
-            ProposalStep::Request(VoteStep::Accept(self.value.clone()))
+        match self.phase {
+            Phase::Prepare => {
+                self.phase = Phase::Accept;
+                ProposalStep::Request(VoteStep::Accept(self.value.clone()))
+            }
+            Phase::Accept => ProposalStep::Decided(self.value.clone()),
         }
     }
 }

@@ -1,7 +1,20 @@
-//! The operator's changes to the roster.
+//! Executes the operator's changes to the roster, such as adding or removing a server.
 //!
-//! A request names a goal. It is repeated until the goal is reached or refused, and each repetition
-//! takes the step that is possible then. So there is nothing to resume after a crash.
+//! A [`RosterChange`] names a goal. The caller passes it to [`Membership::request`] again and
+//! again, until the goal is reached or refused. Each call takes the step that is possible then, so
+//! there is nothing to resume after a crash. Most steps build the next roster, check that enough
+//! voters are available, and propose it to them.
+//!
+//! - A member is identified by its *disk*, the ID of its data directory. A *newcomer* is a member
+//!   in [`Stage::Joining`].
+//! - A *view* is a roster together with its members' addresses and sites. Those two are changed
+//!   without a vote.
+//! - A change of voters is *open* while the roster has `next_voters`. Requests only open such a
+//!   change. `changing.rs` closes it once the data is copied, or else reverts it.
+//! - A *join link* is the URL from `chatty-server invite` that admits new servers. Any other link
+//!   is a connection between two servers.
+//! - A *recovery* drops permanently lost servers without a vote. It starts a new *era*, in which
+//!   rosters are numbered from 1 again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,13 +28,13 @@ use chatty_protocol::types::roster::{
 use chatty_protocol::types::site::Site;
 use chatty_protocol::types::time::{Now, Time};
 
-use super::changing::{Awaited, set_stage, without};
-use super::{Membership, list};
+use super::changing::{Awaited, set_stage, without_newcomer};
+use super::{Membership, join_names};
 use crate::broadcast::Broadcast;
 
 /// How long after its expiry a join link's uses are remembered, for servers with slow clocks.
-const LINK_MEMORY_MS: u64 = 24 * 3_600_000;
-/// The maximum number of remembered uses.
+const LINK_USE_RETENTION_MS: u64 = 24 * 3_600_000;
+/// The maximum number of uses of join links that a roster remembers.
 const LINK_USES_MAX: usize = 1024;
 
 /// A server that wants to join.
@@ -44,10 +57,13 @@ pub enum RosterChange {
     Add(Candidate),
     /// This disk is not a member.
     Remove(ServerId),
-    /// This member has this host:port, which needs no quorum. If the ID is the `client_key` of a disk, the address is the
-    /// one for that member's clients.
+    /// A member has this host:port. Setting it needs no quorum.
+    ///
+    /// The ID is an *address key*. It is the member's disk for the member's main address, and
+    /// `client_key(disk)` for a separate address that its clients use.
     SetAddress(ServerId, String),
-    /// This member is at this site, and votes accordingly. `None` is the main site.
+    /// This member is at this site, and has gained or lost its vote as the site requires. `None` is
+    /// the main site.
     SetSite(ServerId, Option<Site>),
     /// The join links of this [`Roster::link_epoch`] are invalid.
     RevokeLinks(u32),
@@ -67,14 +83,16 @@ pub enum RosterChange {
 pub enum Progress {
     /// The goal is reached, and on this server's disk.
     Done,
-    /// What is happening. Ask again shortly. If the caller gives up, the change may still happen.
+    /// The change is in progress, and the text says what is happening. Ask again shortly. If the
+    /// caller gives up, the change may still happen.
     Working(String),
-    /// Why it is impossible or unsafe now, and what to do.
+    /// The change is impossible or unsafe now. The text says why, and what to do.
     Refused(String),
 }
 
 impl RosterChange {
-    /// Whether the roster's open change leads to this goal, so that it is too late to refuse it.
+    /// Whether the roster's open change may be a step towards this goal, so that it is too late to
+    /// refuse the request.
     fn is_under_way(&self, roster: &Roster) -> bool {
         match self {
             Self::Remove(disk) => {
@@ -93,7 +111,7 @@ impl RosterChange {
             Self::Remove(disk) => roster.member(*disk).is_none(),
             Self::SetAddress(key, addr) => current_address(view, *key) == Some(addr.as_str()),
             Self::SetSite(disk, site) => {
-                view.site(*disk) == *site && voters_at(roster, *disk, site.as_ref()).is_none()
+                view.site(*disk) == *site && !site_changes_voters(roster, *disk, site.as_ref())
             }
             Self::RevokeLinks(epoch) => roster.link_epoch > *epoch,
             Self::SetPublicName(name) => roster.public_name == *name,
@@ -105,14 +123,18 @@ impl RosterChange {
 }
 
 impl Membership {
-    /// Gives a disk at least this generation when it is added. Every server that has a lower generation and is not a
-    /// member then counts as removed. So the roster of the cluster that the disk comes from can't replace this cluster's.
+    /// Makes sure that a disk's certificate gets at least this generation when the disk is added.
+    ///
+    /// This is for a server that comes from another cluster of the same chat. A server that is not
+    /// a member counts as removed if its generation is not above the roster's. So a high generation
+    /// makes this cluster ignore the rosters of the servers that the disk has left behind.
     #[doc(hidden)]
     pub const fn reserve_generation(&mut self, disk: ServerId, generation: Generation) {
-        self.generation_min = Some((disk, generation));
+        self.reserved_generation = Some((disk, generation));
     }
 
-    /// Takes the next step towards a goal. `now` is in cluster time.
+    /// Takes the next step towards a goal, and reports how far it has got. `now` is in cluster
+    /// time.
     pub fn request(
         &mut self,
         broadcast: &mut Broadcast,
@@ -142,7 +164,8 @@ impl Membership {
         }
     }
 
-    /// Takes the step that is possible now. Returns what is happening, or as an error why the change is refused.
+    /// Takes the step that is possible now. Returns what is happening, or as an error why the
+    /// change is refused.
     fn step(
         &mut self,
         broadcast: &mut Broadcast,
@@ -152,21 +175,26 @@ impl Membership {
     ) -> Result<String, String> {
         let roster = &*view.roster;
         let next = match (change, &roster.next_voters) {
-            // These three steps need no agreement of the voters, so they are possible even while a change is open.
+            // The first three arms need no agreement of the voters, so they apply even while a
+            // change is open.
             (RosterChange::SetAddress(key, addr), _) => {
-                self.learn(broadcast, now.time, &with_address(view, now, *key, addr)?);
+                let update = address_update(view, now, *key, addr)?;
+                self.learn(broadcast, now.time, &update);
                 return Ok("saving the address".into());
             }
-            // The site is saved only after the member's vote has changed, because a new site reopens its links.
+            // If the member must gain or lose its vote, an arm below does that first. The site is
+            // saved last, because saving it reopens the member's links.
             (RosterChange::SetSite(disk, site), _)
-                if voters_at(roster, *disk, site.as_ref()).is_none() =>
+                if !site_changes_voters(roster, *disk, site.as_ref()) =>
             {
-                self.learn(broadcast, now.time, &with_site(view, now, *disk, site.as_ref())?);
+                let update = with_site(view, now, *disk, site.as_ref())?;
+                self.learn(broadcast, now.time, &update);
                 return Ok("saving the site".into());
             }
+            // The new era has not begun yet.
             (RosterChange::Recover { era, lost }, _) if roster.id.era.counter <= *era => {
-                let recovered = self.recovery(broadcast, roster, lost)?;
-                self.decided(broadcast, now.time, Arc::new(recovered));
+                let recovered = self.recovery_roster(broadcast, roster, lost)?;
+                self.apply_decided(broadcast, now.time, Arc::new(recovered));
                 return Ok("telling the surviving servers".into());
             }
 
@@ -177,14 +205,16 @@ impl Membership {
                 }
                 return Ok(self.describe_open_change(broadcast, now.time, roster, next_voters));
             }
+            // The new era has begun and its change is closed, so only the write is left.
             (RosterChange::Recover { .. }, None) => return Ok("saving the server list".into()),
 
             // The remaining steps each propose a roster.
             (RosterChange::Add(candidate), None) => {
-                with_candidate(view, now, candidate, self.reserved_generation(candidate.disk))?
+                let generation_min = self.generation_min_for(candidate.disk);
+                with_candidate(view, now, candidate, generation_min)?
             }
             (RosterChange::Remove(disk), None) => {
-                self.removal(broadcast, now.time, roster, *disk)?
+                self.removal_roster(broadcast, now.time, roster, *disk)?
             }
             (RosterChange::SetSite(disk, site), None) => {
                 with_vote_changed(roster, *disk, site.as_ref())?
@@ -214,7 +244,7 @@ impl Membership {
         next_voters: &BTreeSet<ServerName>,
     ) -> String {
         match self.awaited(broadcast, now, roster, next_voters) {
-            Awaited::Marks(names) => format!("waiting for {}", list(&names)),
+            Awaited::Marks(names) => format!("waiting for {}", join_names(&names)),
             Awaited::Events(0) if self.marks.files.count() > 0 => self.marks.files.to_string(),
             Awaited::Events(0) => "finishing the change of voters".into(),
             Awaited::Events(missing) => format!("copying data: {missing} events left"),
@@ -222,15 +252,15 @@ impl Membership {
     }
 
     /// The generation that [`Self::reserve_generation`] has set for a disk, or 0.
-    fn reserved_generation(&self, disk: ServerId) -> Generation {
-        match self.generation_min {
+    fn generation_min_for(&self, disk: ServerId) -> Generation {
+        match self.reserved_generation {
             Some((reserved_for, generation)) if reserved_for == disk => generation,
             _ => 0,
         }
     }
 
     /// The roster that starts a member's removal.
-    fn removal(
+    fn removal_roster(
         &self,
         broadcast: &Broadcast,
         now: Time,
@@ -240,7 +270,7 @@ impl Membership {
         // A newcomer has nothing to hand over, so it is dropped without a change of voters.
         let Some(leaver) = roster.member(disk).filter(|member| member.stage != Stage::Joining)
         else {
-            return Ok(without(roster, disk));
+            return Ok(without_newcomer(roster, disk));
         };
 
         let name = &leaver.name;
@@ -281,16 +311,19 @@ impl Membership {
             ));
         }
 
-        // Voters keep their vote, and a free one goes to a server that is available.
+        // The current voters keep their vote, and a free vote goes to an available server if there
+        // is one. `false` sorts first, so the order is: voters, other available members, the rest.
         remaining.sort_by_key(|member| {
-            (!roster.is_voter(member.disk), !self.is_available(broadcast, member.disk))
+            let is_non_voter = !roster.is_voter(member.disk);
+            let is_unavailable = !self.is_available(broadcast, member.disk);
+            (is_non_voter, is_unavailable)
         });
         Ok(remaining.iter().take(VOTERS_MAX).map(|member| member.name.clone()).collect())
     }
 
     /// The first roster of a new era. It is an open change from the survivors to themselves, so
     /// closing it copies whatever any of them has.
-    fn recovery(
+    fn recovery_roster(
         &mut self,
         broadcast: &Broadcast,
         roster: &Roster,
@@ -316,7 +349,8 @@ impl Membership {
             voters,
             generation: roster.generation.max(era.first_generation()),
             public_name: roster.public_name.clone(),
-            // The lost servers may have admitted others with the links that are still valid.
+            // A new epoch revokes all join links, because the lost servers may have admitted others
+            // with them.
             link_epoch: roster.link_epoch.saturating_add(1),
             link_uses: Vec::new(),
         };
@@ -324,26 +358,27 @@ impl Membership {
         Ok(next)
     }
 
-    /// Checks that the operator has named exactly the unreachable members as lost. A member at a site without a vote may
-    /// be unreachable without being lost.
+    /// Checks that the operator has named exactly the unreachable members as lost. A member at a
+    /// site without a vote may be unreachable without being lost.
     fn check_lost(&self, roster: &Roster, lost: &BTreeSet<ServerId>) -> Result<(), String> {
         for Member { name, disk, .. } in &roster.members {
             let is_lost = lost.contains(disk);
             let is_linked = self.is_linked(*disk);
-            let may_be_away = !self.may_vote(*disk) && !roster.is_voter(*disk);
+            let is_at_site_without_vote = !self.may_vote(*disk) && !roster.is_voter(*disk);
 
             if is_lost && is_linked {
                 return Err(format!("{name} is running, so it is not lost"));
             }
-            if !is_lost && !is_linked && !may_be_away {
+            if !is_lost && !is_linked && !is_at_site_without_vote {
                 return Err(format!("{name} is unreachable; start it, or name it as lost"));
             }
         }
         Ok(())
     }
 
-    /// The members after a recovery. Those that were leaving stay. If only newcomers are linked, all survivors become
-    /// full members, since there would be no voter otherwise.
+    /// The members after a recovery. Those that were leaving become full members again. If only
+    /// newcomers are linked, all survivors become full members, since there would be no voter
+    /// otherwise.
     fn survivors(&self, roster: &Roster, lost: &BTreeSet<ServerId>) -> Vec<Member> {
         let mut members = roster.members.clone();
         members.retain(|member| !lost.contains(&member.disk));
@@ -359,22 +394,24 @@ impl Membership {
         members
     }
 
-    /// The voters after a recovery, which are linked full members. Those at a site without a vote are chosen only if
-    /// there are no others.
+    /// The voters after a recovery, which are linked full members. Those at a site without a vote
+    /// are chosen only if there are no others.
     fn voters_after_recovery(&self, survivors: &[Member]) -> BTreeSet<ServerName> {
-        let present = survivors
+        let linked_members = survivors
             .iter()
             .filter(|member| member.stage == Stage::Full && self.is_linked(member.disk));
-        let has_eligible = present.clone().any(|member| self.may_vote(member.disk));
+        let has_eligible = linked_members.clone().any(|member| self.may_vote(member.disk));
 
-        present
+        linked_members
             .filter(|member| self.may_vote(member.disk) || !has_eligible)
             .take(VOTERS_MAX)
             .map(|member| member.name.clone())
             .collect()
     }
 
-    /// Checks that no linked server that stays in the cluster still has a fixed list. The change would cut it off.
+    /// Checks that no linked server that stays in the cluster still has a fixed list of servers in
+    /// its configuration instead of a roster. Such a server could no longer link after a change of
+    /// voters.
     fn check_adopted(&self, next: &Roster) -> Result<(), String> {
         let unadopted = next.members.iter().find(|member| {
             member.stage != Stage::Leaving
@@ -389,7 +426,8 @@ impl Membership {
         }
     }
 
-    /// Checks that a majority of the voters is available, and also of the next voters.
+    /// Checks that a majority of the voters of the proposed roster `next` is available. If that
+    /// roster opens a change, a majority of its next voters must be available too.
     pub(super) fn check_quorum(&self, broadcast: &Broadcast, next: &Roster) -> Result<(), String> {
         self.check_voters(broadcast, next)?;
 
@@ -404,7 +442,7 @@ impl Membership {
         Ok(())
     }
 
-    /// Checks that a majority of the roster's voters is available.
+    /// Checks that a majority of the roster's voters is available: healthy and responding.
     fn check_voters(&self, broadcast: &Broadcast, roster: &Roster) -> Result<(), String> {
         if let Some(missing) = self.describe_missing_majority(broadcast, roster, &roster.voters) {
             return Err(format!(
@@ -415,13 +453,15 @@ impl Membership {
         Ok(())
     }
 
-    /// Describes which of these voters are unavailable. Returns `None` if a majority of them is available.
+    /// Describes which of these voters are unavailable. Returns `None` if a majority of them is
+    /// available.
     fn describe_missing_majority(
         &self,
         broadcast: &Broadcast,
         roster: &Roster,
         voters: &BTreeSet<ServerName>,
     ) -> Option<String> {
+        // This is false unless one of these bugs is seeded.
         let ignores_health = [bug!(UnhealthyVotes), bug!(UnhealthyMarks)].contains(&true);
         let is_available =
             |disk| self.is_available(broadcast, disk) || (ignores_health && self.is_linked(disk));
@@ -456,19 +496,21 @@ fn check_address_free(view: &ClusterView, disk: ServerId, addr: &str) -> Result<
     }
 }
 
-/// The address under a key, which is a disk or its `client_key`. An address for clients is empty until it is set.
+/// The address that is stored under an address key (see [`RosterChange::SetAddress`]).
 /// Returns `None` if the key belongs to no member.
 fn current_address(view: &ClusterView, key: ServerId) -> Option<&str> {
     let member = view.roster.member_with_key(key)?;
     match view.addresses.get(&key) {
         Some(address) => Some(address.addr.as_str()),
+        // The member's main address is still the one with which it joined.
         None if member.disk == key => Some(member.first_address.as_str()),
+        // The key is for the member's clients, who have no separate address.
         None => Some(""),
     }
 }
 
 /// A view that has only one member's new address, for merging into the current view.
-fn with_address(
+fn address_update(
     view: &ClusterView,
     now: Now,
     key: ServerId,
@@ -476,7 +518,8 @@ fn with_address(
 ) -> Result<ClusterView, String> {
     view.roster.member_with_key(key).ok_or("that server is not a member of this cluster")?;
 
-    // The highest version wins, so the new one must exceed the old one even if this clock is behind it.
+    // When views merge, the address with the highest version wins. The version is the time of the
+    // change, but must exceed the old version even if this clock is behind.
     let version_min = view.addresses.get(&key).map_or(0, |old| old.version.saturating_add(1));
     let address = Address { version: version_min.max(now.wall_ms), addr: addr.to_owned() };
     Ok(ClusterView { roster: view.roster.clone(), addresses: BTreeMap::from([(key, address)]) })
@@ -495,19 +538,20 @@ fn with_site(
     Ok(next)
 }
 
-/// The roster that opens the change by which a member gains or loses its vote, as its new site requires.
+/// The roster that opens the change by which a member gains or loses its vote, as its new site
+/// requires.
 fn with_vote_changed(
     roster: &Roster,
     disk: ServerId,
     site: Option<&Site>,
 ) -> Result<Roster, String> {
-    let voters = voters_at(roster, disk, site)
+    let voters = changed_voters_for_site(roster, disk, site)
         .filter(|voters| !voters.is_empty())
         .ok_or("that is the only voter; add --voter")?;
     Ok(Roster { next_voters: Some(voters), ..roster.clone() })
 }
 
-/// The roster with a new member.
+/// The roster that adds the candidate as a newcomer, and records the use of its join link.
 fn with_candidate(
     view: &ClusterView,
     now: Now,
@@ -517,7 +561,10 @@ fn with_candidate(
     let Candidate { name, disk, addr, ticket } = candidate;
     let roster = &*view.roster;
     let mut next = roster.clone();
-    next.link_uses.retain(|used| used.expires_ms.saturating_add(LINK_MEMORY_MS) > now.wall_ms);
+
+    // Forget the uses of join links that expired long ago.
+    next.link_uses
+        .retain(|used| used.expires_ms.saturating_add(LINK_USE_RETENTION_MS) > now.wall_ms);
 
     ticket.check(roster, now.wall_ms)?;
     if roster.members.len() >= MEMBERS_MAX {
@@ -556,17 +603,29 @@ fn first_free_name(roster: &Roster) -> Option<ServerName> {
         .find(|name| roster.named(name).is_none())
 }
 
-/// The voters once a member is at this site, or `None` if they stay the same. They do for a newcomer, which takes its
-/// vote when it promotes itself.
-fn voters_at(roster: &Roster, disk: ServerId, site: Option<&Site>) -> Option<BTreeSet<ServerName>> {
+/// Whether a member would gain or lose its vote by moving to this site.
+fn site_changes_voters(roster: &Roster, disk: ServerId, site: Option<&Site>) -> bool {
+    changed_voters_for_site(roster, disk, site).is_some()
+}
+
+/// The voters once a member is at this site, or `None` if they stay the same. A `site` of `None` is
+/// the main site.
+///
+/// Only a full member gains or loses a vote here. A newcomer takes its vote when it promotes
+/// itself.
+fn changed_voters_for_site(
+    roster: &Roster,
+    disk: ServerId,
+    site: Option<&Site>,
+) -> Option<BTreeSet<ServerName>> {
     let name = &roster.member(disk).filter(|member| member.stage == Stage::Full)?.name;
     let mut voters = roster.voters.clone();
 
     let should_vote = site.is_none_or(|site| site.is_voter);
-    let has_changed = if should_vote {
-        voters.len() < VOTERS_MAX && voters.insert(name.clone())
-    } else {
-        voters.remove(name)
-    };
+    if should_vote && voters.len() >= VOTERS_MAX {
+        return None;
+    }
+
+    let has_changed = if should_vote { voters.insert(name.clone()) } else { voters.remove(name) };
     has_changed.then_some(voters)
 }

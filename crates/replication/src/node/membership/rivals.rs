@@ -1,8 +1,12 @@
-//! Detects *rivals*: servers that have this chat's keys, and serve its users in another cluster. A recovery or a restore
-//! can cause such a split.
+//! Detects *rivals*: servers that have this chat's keys, and serve its users in another cluster.
 //!
-//! No server changes sides by itself, because a restore drill or a stolen backup could then capture it. Instead, the
-//! operator is told which side should join the other.
+//! A recovery or a restore from a backup can cause such a split, because each starts a new *era* (a
+//! new series of rosters) without the servers that seem lost. For example, s1 is recovered on its
+//! own while s2 and s3 are only unreachable. A split shows when two servers compare their rosters,
+//! either as a link opens (`admission.rs`) or in [`Membership::compare`].
+//!
+//! No server changes sides by itself, because a restore drill or a stolen backup could then capture
+//! it. Instead, the operator is told which side should join the other.
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::id::{ServerId, ServerName};
@@ -15,11 +19,11 @@ use super::Membership;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct Rival {
-    /// Its name in the other cluster.
+    /// The rival's name in the other cluster.
     pub name: ServerName,
-    /// Its host:port.
+    /// The rival's host:port.
     pub address: String,
-    /// Whether it should join this cluster. Otherwise this server should join its cluster.
+    /// Whether the rival should join this cluster. Otherwise this server should join the rival's.
     pub should_join: bool,
 }
 
@@ -30,44 +34,57 @@ impl Rival {
     }
 }
 
-/// A server and its cluster.
+/// One of two servers that compare their rosters.
 #[derive(Clone, Copy)]
 pub(super) struct Side<'a> {
+    /// The server's roster, with the members' addresses and sites.
     view: &'a ClusterView,
+    /// The server's own entry in that roster.
     member: &'a Member,
+    /// Whether the server is known to reach a majority of that roster's voters.
     has_quorum: bool,
 }
 
 impl<'a> Side<'a> {
-    /// Returns `None` if the disk is not a member of the view's roster.
+    /// Describes the server with this disk ID. Returns `None` if it is not in the view's roster.
     pub(super) fn new(view: &'a ClusterView, disk: ServerId, has_quorum: bool) -> Option<Self> {
         Some(Self { view, member: view.roster.member(disk)?, has_quorum })
     }
 
-    /// Whether the other's roster is newer, and lacks this server although it was never removed.
+    /// Whether the other side's roster is newer, and lacks this side's server although that was
+    /// never removed.
     fn is_left_out_by(self, other: Self) -> bool {
         let own_id = self.view.roster.id;
-        let theirs = &other.view.roster;
+        let their_roster = &other.view.roster;
+        let is_missing_from_newer_roster =
+            their_roster.id.is_after(own_id) && their_roster.member(self.member.disk).is_none();
 
-        // Within one era, a missing member was removed. The exception is a restored site, which was never admitted.
-        let is_no_removal = theirs.id.era != own_id.era || own_id.is_provisional();
-        theirs.id.is_after(own_id) && theirs.member(self.member.disk).is_none() && is_no_removal
+        // Within one era, a missing member was removed. The exception is a site that was restored
+        // from a backup. Its roster is *provisional*, because the cluster has not admitted its new
+        // disk.
+        let is_removal = their_roster.id.era == own_id.era && !own_id.is_provisional();
+        is_missing_from_newer_roster && !is_removal
     }
 
-    /// Whether this server keeps running although the other's roster leaves it out. It does if it is at a site without a
-    /// vote, or if its own roster counts the other server as removed. Any other server that is left out stops.
-    pub(super) fn outlasts(self, other: Self) -> bool {
-        let may_be_away = self.view.may_be_away(self.member.disk);
-        let Member { disk, generation, .. } = *other.member;
-        self.is_left_out_by(other)
-            && (may_be_away || was_removed(&self.view.roster, disk, generation))
+    /// Whether this side's server is left out of the other side's roster, and keeps running anyway.
+    ///
+    /// A server that is left out normally stops. It keeps running if it is at a site without a
+    /// vote, or if its own roster counts the other server as removed.
+    pub(super) fn runs_on_despite(self, other: Self) -> bool {
+        let is_at_site_without_vote = self.view.may_be_away(self.member.disk);
+        let is_other_removed =
+            was_removed(&self.view.roster, other.member.disk, other.member.generation);
+        self.is_left_out_by(other) && (is_at_site_without_vote || is_other_removed)
     }
 
-    /// Orders the sides, so that the lower one should join the higher. The first difference decides: being a main site,
-    /// having a majority, having more members, and being in a newer era.
+    /// The key by which two sides are compared. The side with the lower key should join the other.
+    /// The first difference decides: being a main site, having a majority, having more members, and
+    /// being in a newer era.
     fn rank(self) -> impl Ord {
-        // A site that reaches its main site ranks like the main site.
-        let is_main = self.has_quorum || !self.view.may_be_away(self.member.disk);
+        // A site without a vote has a quorum only if it reaches its main site, and then ranks like
+        // it.
+        let is_at_site_without_vote = self.view.may_be_away(self.member.disk);
+        let is_main = self.has_quorum || !is_at_site_without_vote;
         let roster = &*self.view.roster;
 
         // The encoded roster breaks a tie, so that both sides give the same advice.
@@ -75,27 +92,33 @@ impl<'a> Side<'a> {
     }
 }
 
-/// Whether a server was once a member and no longer is. Later members have higher generations.
+/// Whether the server with this disk and certificate generation was removed from the roster.
+///
+/// Each new member gets a higher generation than all before it. So a missing server whose
+/// generation is above the roster's was not removed, but has joined since.
 pub(super) fn was_removed(roster: &Roster, disk: ServerId, generation: u64) -> bool {
     roster.member(disk).is_none() && generation <= roster.generation && !bug!(RemovedServerBelieved)
 }
 
 impl Membership {
-    /// Compares this cluster with that of a server which has proved that it has the keys, and records that server as a
-    /// rival if the clusters are separate. Neither roster changes.
+    /// Compares this cluster with that of a server which has proved that it has the keys, and
+    /// records that server as a rival if the clusters are separate. Neither roster changes.
+    ///
+    /// `has_quorum` says whether this server reaches a majority of its voters. The parameters after
+    /// it describe the other server.
     #[doc(hidden)]
     pub fn compare(
         &mut self,
         has_quorum: bool,
-        view: &ClusterView,
-        disk: ServerId,
+        other_view: &ClusterView,
+        other_disk: ServerId,
         other_has_quorum: bool,
     ) {
         let Some(state) = self.state.clone() else { return };
         let Some(ours) = Side::new(&state.view, self.me.server, has_quorum) else { return };
-        let Some(theirs) = Side::new(view, disk, other_has_quorum) else { return };
+        let Some(theirs) = Side::new(other_view, other_disk, other_has_quorum) else { return };
 
-        let is_split = state.view.roster.contradicts(&view.roster)
+        let is_split = state.view.roster.contradicts(&other_view.roster)
             || ours.is_left_out_by(theirs)
             || theirs.is_left_out_by(ours);
         if is_split {
@@ -103,6 +126,7 @@ impl Membership {
         }
     }
 
+    /// Records the server of `theirs` as a rival, unless the list of rivals is full.
     pub(super) fn add_rival(&mut self, ours: Side<'_>, theirs: Side<'_>) {
         let name = theirs.member.name.clone();
         let address = theirs.view.address(theirs.member).into();
@@ -112,7 +136,7 @@ impl Membership {
         }
     }
 
-    /// The rivals that were met since the last call.
+    /// Returns the rivals that were met since the last call, and forgets them.
     #[doc(hidden)]
     pub fn take_rivals(&mut self) -> Vec<Rival> {
         std::mem::take(&mut self.rivals).into_values().collect()
