@@ -1,11 +1,17 @@
-//! Writes import logs: logs of messages that keep their original times.
+//! Writes import logs, which hold the messages that are imported from another chat.
 //!
-//! Timestamps increase within a log, so old messages can't enter a server's own. Each import has a
-//! log of its own instead, which is stored and replicated like any other. Its
-//! [origin](Origin::is_import) tells all servers that its events are not news.
+//! Imported messages keep their original times. Timestamps increase within a log, so such old
+//! messages can't enter a server's own log. Each import has a log of its own instead, which is
+//! stored and replicated like any other. Its [origin](Origin::is_import) tells all servers not to
+//! deliver its events as new messages.
 //!
-//! The *window* is the newest [`IMPORT_WINDOW_BYTES`] of an import log. The linked servers must have everything before
-//! the window before more is written.
+//! An import must not crowd out live messages. The *window* is the newest [`IMPORT_WINDOW_BYTES`]
+//! of its log, and only those events may still be in transit. Before each batch, the importer in
+//! the core waits until the linked servers have all earlier events ([`ImportLog::due`]).
+//!
+//! A message's file counts towards the storage limits only once the message is on disk. Until then,
+//! the [`ImportLog`] keeps a *reservation* of the file's size, which the importer adds when it
+//! checks those limits.
 
 use std::collections::VecDeque;
 
@@ -21,7 +27,7 @@ use super::Node;
 /// bytes, on the links and on the disks.
 pub const IMPORT_WINDOW_BYTES: usize = 64 * 1024;
 
-/// The file of an imported message that may not be on disk yet.
+/// The reservation for one imported message's file.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct ReservedFile {
     /// The sequence number of the message.
@@ -35,16 +41,17 @@ struct ReservedFile {
 pub struct ImportLog {
     log: Log,
     /// The timestamp of the last event.
-    last: Hlc,
+    last_stamp: Hlc,
     /// The number of events before the window.
-    before_window: u64,
-    /// The size of each event in the window, oldest first.
-    window: VecDeque<usize>,
+    events_before_window: u64,
+    /// The size in bytes of each event in the window, oldest first.
+    window_sizes: VecDeque<usize>,
     /// The sum of those sizes.
     window_bytes: usize,
     /// The files of messages that may not be on disk yet. The window bounds their number.
-    files: Vec<ReservedFile>,
-    /// Whether all servers were linked when the import began, and their events had arrived.
+    reserved_files: Vec<ReservedFile>,
+    /// Whether all servers were linked when the import began, and their events had arrived. If not,
+    /// a message may have been deleted on another server without the importer knowing.
     #[doc(hidden)]
     pub began_with_all: bool,
 }
@@ -53,77 +60,86 @@ impl ImportLog {
     /// Begins a new import log with a random origin.
     #[doc(hidden)]
     pub fn new(node: &mut Node) -> Self {
+        let has_all_peer_events = node.broadcast.missing() == 0;
         Self {
             log: Log::of(Origin::of_import(node.rng.bits128())),
-            last: Hlc::default(),
-            before_window: 0,
-            window: VecDeque::new(),
+            last_stamp: Hlc::default(),
+            events_before_window: 0,
+            window_sizes: VecDeque::new(),
             window_bytes: 0,
-            files: Vec::new(),
-            began_with_all: node.hears_all() && node.broadcast.missing() == 0,
+            reserved_files: Vec::new(),
+            began_with_all: node.hears_all() && has_all_peer_events,
         }
     }
 
     /// The events written so far.
     pub fn written(&self) -> Vector {
-        Vector::from_iter([(self.log, self.before_window + self.window.len() as u64)])
+        Vector::from_iter([(self.log, self.events_before_window + self.window_sizes.len() as u64)])
     }
 
-    /// The events that all linked servers must have before more are written.
+    /// The events before the window. The linked servers must have them before more are written.
     #[doc(hidden)]
     pub fn due(&self) -> Vector {
-        Vector::from_iter([(self.log, self.before_window)])
+        Vector::from_iter([(self.log, self.events_before_window)])
     }
 
-    /// Whether an event with this timestamp can follow and still sort in its own millisecond.
+    /// Whether an event with this timestamp can be appended and keep its time. That is so unless it
+    /// is from an earlier millisecond than the last event. Within one millisecond, [`Self::append`]
+    /// only raises the timestamp's counter.
     #[doc(hidden)]
     pub const fn accepts(&self, stamp: Hlc) -> bool {
-        stamp.ms() >= self.last.ms()
+        stamp.ms() >= self.last_stamp.ms()
     }
 
-    /// Counts the last message's file towards the storage limits, until the message is on disk and counted there.
+    /// Reserves the size of the file that belongs to the message just appended. Also drops the
+    /// reservations of messages that have reached the disk.
     #[doc(hidden)]
     pub fn reserve_file(&mut self, node: &Node, author: AccountId, bytes: u64) {
-        let durable = node.broadcast.durable().upto(self.log);
-        self.files.retain(|file| file.seq > durable);
+        let durable_seq = node.broadcast.durable().upto(self.log);
+        self.reserved_files.retain(|file| file.seq > durable_seq);
 
-        let seq = node.broadcast.held_of(self.log);
-        self.files.push(ReservedFile { seq, author, bytes });
+        let last_seq = node.broadcast.held_of(self.log);
+        self.reserved_files.push(ReservedFile { seq: last_seq, author, bytes });
     }
 
-    /// The size of the files whose messages are not on disk yet: those of one account, or with `None` those of all.
+    /// The size of the files whose messages are not on disk yet: those of one author, or with
+    /// `None` those of all.
     #[doc(hidden)]
-    pub fn reserved_bytes(&self, node: &Node, of: Option<AccountId>) -> u64 {
-        let durable = node.broadcast.durable().upto(self.log);
-        self.files
+    pub fn reserved_bytes(&self, node: &Node, author: Option<AccountId>) -> u64 {
+        let durable_seq = node.broadcast.durable().upto(self.log);
+        self.reserved_files
             .iter()
-            .filter(|file| file.seq > durable && of.is_none_or(|account| account == file.author))
+            .filter(|file| file.seq > durable_seq)
+            .filter(|file| author.is_none_or(|author| author == file.author))
             .map(|file| file.bytes)
             .sum()
     }
 
-    /// Appends an event. It gets the next number, and a later timestamp if its own is not the newest.
+    /// Appends an event. It gets the next sequence number. It keeps its timestamp if that is later
+    /// than the last event's, and otherwise gets the next possible one.
     #[doc(hidden)]
     pub fn append(&mut self, node: &mut Node, event: Event) {
-        self.last = event.hlc.max(self.last.next());
-        self.window.push_back(event.cost());
-        self.window_bytes += event.cost();
+        self.last_stamp = event.hlc.max(self.last_stamp.next());
 
-        while self.window_bytes > IMPORT_WINDOW_BYTES
-            && !bug!(ImportUnpaced)
-            && let Some(bytes) = self.window.pop_front()
-        {
-            self.window_bytes -= bytes;
-            self.before_window += 1;
+        let event_bytes = event.cost();
+        self.window_sizes.push_back(event_bytes);
+        self.window_bytes += event_bytes;
+
+        // Move the oldest events out of the window until the rest fit.
+        while self.window_bytes > IMPORT_WINDOW_BYTES && !bug!(ImportUnpaced) {
+            let Some(oldest_bytes) = self.window_sizes.pop_front() else { break };
+            self.window_bytes -= oldest_bytes;
+            self.events_before_window += 1;
         }
 
         let seq = node.broadcast.held_of(self.log) + 1;
-        node.broadcast.append_to(self.log, Event { seq, hlc: self.last, ..event });
+        node.broadcast.append_to(self.log, Event { seq, hlc: self.last_stamp, ..event });
     }
 }
 
 impl Node {
-    /// Whether every other server is linked, and has said which events it has.
+    /// Whether every other server is linked, and has announced which events it has. The
+    /// announcement is not required of servers at other sites that have no vote.
     #[doc(hidden)]
     pub fn hears_all(&self) -> bool {
         self.members().others().all(|server| self.is_linked(&server.name))

@@ -1,4 +1,7 @@
-//! A snapshot of the replication layer, from which the driver derives problems and metrics.
+//! A snapshot of the replication layer, from which the server's monitoring derives problems and
+//! metrics.
+//!
+//! [`Observation`] describes this server, and contains a [`PeerObservation`] for each other member.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,57 +22,60 @@ use crate::broadcast::files::FileTotals;
 /// One server's state at one moment.
 #[derive(Clone, Debug)]
 pub struct Observation {
-    /// Its name.
+    /// The server's name.
     pub name: ServerName,
-    /// What it can do.
+    /// The state that the server reports to clients and peers, such as ready or catching up.
     pub state: ServerState,
-    /// Time since it started.
+    /// The time since the server started.
     pub uptime: Duration,
-    /// Whether it and its linked peers are a quorum.
+    /// Whether the server and its linked peers include a majority of the voters.
     pub has_quorum: bool,
     /// The number of voters.
     pub voters: usize,
-    /// Whether it is the only voter.
+    /// Whether the server is the only voter.
     pub is_sole_voter: bool,
     /// The other members.
     pub peers: Vec<PeerObservation>,
-    /// The roster, or `None` with a fixed list.
+    /// The roster, or `None` if the cluster's servers are a fixed list in the configuration.
     pub roster: Option<Arc<Roster>>,
-    /// How another server's roster contradicted this one, if that has happened.
+    /// The message for the operator, if a peer has sent a roster that contradicts this server's.
     pub roster_conflict: Option<String>,
-    /// Events that linked servers hold and that are not on its disk yet.
+    /// How many events linked servers hold that are not on this server's disk yet, without imported
+    /// ones.
     pub lag: u64,
-    /// Events of this run that are not on a quorum's disks yet.
+    /// How many events of this run's log are not replicated yet.
     pub unreplicated: u64,
-    /// Whether its disk holds everything that it has acknowledged.
+    /// Whether the disk still holds everything that the server has acknowledged.
     pub disk_health: DiskHealth,
-    /// Whether its disk is too full for client writes.
+    /// Whether the disk is too full for client writes.
     pub is_disk_full: bool,
     /// Whether the last disk write failed.
     pub is_disk_failing: bool,
-    /// How long the current disk write has taken so far.
+    /// How long the current disk write has taken so far, or zero if there is none.
     pub write_pending: Duration,
-    /// Whether any log is forked.
+    /// Whether any log is forked, which means that two different events have the same number in it.
     pub has_forks: bool,
-    /// Whether its clock allows writes.
+    /// Whether the server's clock allows writes, and if not, why.
     pub fence: Fence,
     /// The cluster time in Unix milliseconds.
     pub time_ms: u64,
     /// Whether the host's clock is behind the cluster time.
     pub is_clock_behind: bool,
-    /// What it adds to its host's clock.
+    /// The correction that the server adds to its host's clock, in order to follow the voters.
     pub clock_offset_ms: i64,
-    /// Whether it is outside the main site and has no vote.
+    /// Whether the server is outside the main site and has no vote, so that it is normal for it to
+    /// be *away*: not linked with the other sites.
     pub may_be_away: bool,
-    /// How long a site may be away before that is a problem, or zero for ever.
+    /// How long a site may be away before that is a problem, or zero for no limit.
     pub away_limit: Duration,
-    /// Whether the date is far beyond the last one that was vouched for.
+    /// Whether the date is far beyond the last one that is known to be right, for example because a
+    /// majority or the operator confirmed it.
     pub is_date_unconfirmed: bool,
-    /// When its certificate expires, in Unix milliseconds.
+    /// When the server's certificate expires, in Unix milliseconds.
     pub certificate_ends_ms: Option<u64>,
-    /// Whether it stores events that only a newer version can apply.
+    /// Whether the server stores events that only a newer version can apply.
     pub is_outdated: bool,
-    /// The files whose messages it has.
+    /// The totals of the uploaded files whose messages the server has.
     pub files: FileTotals,
     /// The limit for the total size of those files.
     pub file_bytes_limit: u64,
@@ -78,28 +84,28 @@ pub struct Observation {
 /// Another member, as this server sees it.
 #[derive(Clone, Debug)]
 pub struct PeerObservation {
-    /// Its name.
+    /// The peer's name.
     pub name: ServerName,
-    /// How far it is in or out of the cluster.
+    /// Whether the peer is joining, a full member or leaving.
     pub stage: Stage,
-    /// The state of the link to it.
+    /// The state of the link to the peer.
     pub link: LinkState,
     /// The link's smoothed round-trip time, or zero if it is not known.
     pub round_trip: Duration,
-    /// The protocol version that it spoke when it was last linked.
+    /// The peer's minor protocol version when it was last linked, or `None` if that is unknown.
     pub minor: Option<u16>,
-    /// Its settings, while it is linked.
+    /// The settings that the peer has announced, or `None` while it is not linked.
     pub settings: Option<Settings>,
-    /// Whether the two should be linked.
+    /// Whether this server and the peer should be linked. Two sites without a vote are not.
     pub is_link_expected: bool,
-    /// Since when it has been away, in Unix milliseconds. This is set only if its absence is normal, because it or this
-    /// server is at a site without a vote.
+    /// Since when the peer has been away, in Unix milliseconds. This is set only if its absence is
+    /// normal, because the peer or this server is at a site without a vote.
     pub away_since_ms: Option<u64>,
-    /// What the two have exchanged.
+    /// The bytes that this server has exchanged with the peer.
     pub traffic: Traffic,
-    /// Events on this disk that it is not known to have.
+    /// How many events on this server's disk the peer is not known to have.
     pub to_send: u64,
-    /// Events that it holds and this disk lacks.
+    /// How many events the peer holds that this server's disk lacks, or 0 while it is not linked.
     pub to_receive: u64,
 }
 
@@ -111,6 +117,7 @@ impl Node {
         let broadcast = &self.broadcast;
         let others = members.stages().filter(|(server, _)| server.name != members.me);
         let written = broadcast.next_seq() - 1;
+        let replicated = broadcast.replicated_upto(self.own_log());
         let away_hours = self.settings.effective().number(SITE_AWAY_HOURS).unwrap_or(0);
 
         Observation {
@@ -124,7 +131,7 @@ impl Node {
             roster: self.membership.roster().cloned(),
             roster_conflict: self.membership.conflict().map(str::to_owned),
             lag: broadcast.lag(),
-            unreplicated: written.saturating_sub(broadcast.replicated_upto(self.own_log())),
+            unreplicated: written.saturating_sub(replicated),
             disk_health: broadcast.disk_health(),
             is_disk_full: !self.has_disk_space,
             is_disk_failing: self.disk_failing,
@@ -148,24 +155,27 @@ impl Node {
     #[doc(hidden)]
     pub fn observe_peer(&self, server: &ServerAddr, stage: Stage) -> PeerObservation {
         let members = self.members();
-        let linked = self.links.iter().find(|(_, peer)| peer.slot == server.name);
-        let (link, rtt_micros) =
-            linked.map_or((LinkState::Down, 0), |(id, _)| self.health.link(*id));
+        let link = self.links.iter().find(|(_, peer)| peer.slot == server.name).map(|(id, _)| *id);
+        let (link_state, rtt_micros) = match link {
+            Some(link) => self.health.link(link),
+            None => (LinkState::Down, 0),
+        };
+        let announced_settings = self.settings.peers.get(&server.name).copied();
         let is_absence_normal =
             members.may_be_away(&server.name) || members.may_be_away(&members.me);
 
         PeerObservation {
             name: server.name.clone(),
             stage,
-            link,
+            link: link_state,
             round_trip: Duration::from_micros(rtt_micros),
-            settings: linked.and(self.settings.peers.get(&server.name)).copied(),
+            settings: if link.is_some() { announced_settings } else { None },
             minor: self.broadcast.last_minor_version(&server.name),
             is_link_expected: members.links_with(&server.name),
             away_since_ms: if is_absence_normal { self.away_since_ms(&server.name) } else { None },
             traffic: self.link_records.traffic.get(&server.name).copied().unwrap_or_default(),
             to_send: self.broadcast.missing_on(&server.name, self.broadcast.durable()),
-            to_receive: linked.map_or(0, |(link, _)| self.broadcast.behind(*link)),
+            to_receive: link.map_or(0, |link| self.broadcast.behind(link)),
         }
     }
 }
