@@ -1,15 +1,21 @@
-//! Settles events. An event is *settled* once this server has everything that its peers accepted
-//! before they received it.
+//! Lets a server wait for the events that compete with one of its own, before it answers a client.
 //!
-//! If two users claim the same thing at two linked servers, then either both servers know both
-//! claims once they are settled, or the server of the later claim already knew the earlier one. To
-//! achieve this, each linked server is asked to report when it has *received* the event, and how
-//! long its own log was at that point. This server then waits until it has that much. There is no
-//! vote, and peers do not wait for their disks.
+//! For example, two users claim the same nickname at the same time on s1 and s2. Neither server
+//! should report success before it knows of the other claim. So each *settles* its event. An event
+//! is settled once this server has everything that its peers accepted before they received that
+//! event:
 //!
-//! A server that is gone or does not respond in time is skipped. The event is then settled
-//! provisionally from what is here, as in a partition. A dead server has told its clients nothing
-//! that this server lacks.
+//! 1. This server sends a [`Settle`] request to each linked peer at its site.
+//! 2. Once the peer has received the event, it *confirms* that with a [`Settled`] answer, which has
+//!    the length of the peer's own log. The peer does not wait for its disk.
+//! 3. This server waits until it has the event, and that much of each peer's log, on its own disk.
+//!
+//! Any competing event is then either here, or was written by a server that already knew this one.
+//! There is no vote.
+//!
+//! A peer that is gone or does not answer in time is skipped. The event is then settled
+//! *provisionally*, from what is here, as in a partition. A dead server has told its clients
+//! nothing that this server lacks.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -23,52 +29,62 @@ use chatty_protocol::wire::frame::{Frame, SETTLES_FROM, Settle, Settled};
 use super::Node;
 use crate::broadcast::Broadcast;
 
-/// How long to wait for peers, or two round trips of the slowest link if that is longer.
-const WAIT: Duration = Duration::from_millis(250);
-/// The upper limit of that wait: twice around the world.
+/// The shortest wait for the peers' answers and events. Between this and [`WAIT_MAX`], the wait is
+/// two round trips of the slowest link.
+const WAIT_MIN: Duration = Duration::from_millis(250);
+/// The longest wait for peers. It allows for two round trips to the other side of the world.
 #[doc(hidden)]
 pub const WAIT_MAX: Duration = Duration::from_millis(600);
-/// The maximum number of events being settled at once. Beyond that, local state decides.
+/// The maximum number of events being settled at once. Any further event counts as settled
+/// immediately.
 const PENDING_MAX: usize = 4096;
-/// The maximum number of pending responses to peers. A peer that gets none waits at most
-/// [`WAIT_MAX`].
+/// The maximum number of peers' requests that wait for their event. Further requests are dropped,
+/// and their senders give up after at most [`WAIT_MAX`].
 const WAITERS_MAX: usize = 4096;
 
-/// The state of the settle protocol.
+/// This server's state in both roles: settling events, and answering the peers that settle theirs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Settling {
     /// The events that are being settled.
     pending: BTreeMap<EventId, PendingSettle>,
-    /// Peers' requests about events that have not arrived yet, with their deadlines.
+    /// The peers' unanswered requests, each with the time at which it expires. A request stays here
+    /// until its event arrives.
     waiters: BTreeMap<(LinkId, EventId), Time>,
     /// Events that this server has confirmed to peers, and is still writing to its disk.
     confirmed: Vector,
-    /// How many events were settled provisionally. Counted in released programs too, like
-    /// [`crate::broadcast::Counts`].
-    provisional: u64,
+    /// How many events were settled provisionally. Only tests and model checks read this, but every
+    /// build counts it.
+    provisional_count: u64,
 }
 
 /// An event that is not settled yet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct PendingSettle {
-    /// The deadline for peers, or `None` once it has passed.
-    until: Option<Time>,
+    /// When to stop waiting for the peers. After that it is `None`, and only this server's own disk
+    /// is awaited.
+    deadline: Option<Time>,
     /// The peers that have not answered.
     unanswered: BTreeSet<LinkId>,
-    /// The lengths of the peers' logs when they received the event. This server needs that much of each log.
-    need: Vector,
+    /// The lengths of the peers' logs when they received the event. This server needs that much of
+    /// each log.
+    needed: Vector,
 }
 
 impl PendingSettle {
-    /// Stops waiting for peers, and returns whether an answer or an event is still missing. The peers' events that have
-    /// already arrived remain needed, because they are on their way to the disk.
+    /// Stops waiting for peers, and returns whether an answer or an event is still missing. The
+    /// peers' events that have already arrived remain needed, because they are on their way to the
+    /// disk.
     fn give_up(&mut self, broadcast: &Broadcast) -> bool {
-        let received: Vector =
-            self.need.iter().map(|(log, upto)| (log, upto.min(broadcast.held_of(log)))).collect();
-        let is_incomplete = !self.unanswered.is_empty() || received != self.need;
+        // `held_of` counts the events of a log that have arrived, whether or not they are on disk.
+        let received: Vector = self
+            .needed
+            .iter()
+            .map(|(log, needed_count)| (log, needed_count.min(broadcast.held_of(log))))
+            .collect();
+        let is_incomplete = !self.unanswered.is_empty() || received != self.needed;
 
-        self.until = None;
-        self.need = received;
+        self.deadline = None;
+        self.needed = received;
         self.unanswered.clear();
         is_incomplete
     }
@@ -76,7 +92,7 @@ impl PendingSettle {
 
 impl Settling {
     pub(super) fn next_deadline(&self) -> Option<Time> {
-        self.pending.values().filter_map(|pending| pending.until).min()
+        self.pending.values().filter_map(|pending| pending.deadline).min()
     }
 
     /// Records a peer's request to be notified when an event has arrived.
@@ -86,12 +102,14 @@ impl Settling {
         }
     }
 
-    /// Handles a peer's confirmation of an event. `log` is the log of the peer's run.
-    pub(super) fn answered(&mut self, link: LinkId, log: Log, Settled { event, own }: Settled) {
-        if let Some(pending) = self.pending.get_mut(&event)
-            && pending.unanswered.remove(&link)
-        {
-            pending.need.raise(log, own);
+    /// Handles a peer's answer to a request. `peer_log` is the log that the peer is writing.
+    pub(super) fn answered(&mut self, link: LinkId, peer_log: Log, answer: Settled) {
+        let Settled { event, own: peer_log_length } = answer;
+        let Some(pending) = self.pending.get_mut(&event) else { return };
+
+        let was_awaited = pending.unanswered.remove(&link);
+        if was_awaited {
+            pending.needed.raise(peer_log, peer_log_length);
         }
     }
 
@@ -99,8 +117,9 @@ impl Settling {
     pub(super) fn link_down(&mut self, link: LinkId) {
         self.waiters.retain(|(waiting_link, _), _| *waiting_link != link);
         for pending in self.pending.values_mut() {
-            if pending.unanswered.remove(&link) {
-                self.provisional += 1;
+            let was_awaited = pending.unanswered.remove(&link);
+            if was_awaited {
+                self.provisional_count += 1;
             }
         }
     }
@@ -112,24 +131,29 @@ impl Settling {
         }
 
         let durable = broadcast.durable();
-        let being_written = self
-            .confirmed
-            .iter()
-            .filter(|&(log, seq)| durable.upto(log) < seq && seq <= broadcast.held_of(log));
+        let being_written = self.confirmed.iter().filter(|&(log, seq)| {
+            let is_held = seq <= broadcast.held_of(log);
+            let is_on_disk = seq <= durable.upto(log);
+            is_held && !is_on_disk
+        });
         self.confirmed = being_written.collect();
     }
 
-    /// Gives up on peers that are overdue, and removes the events that are now settled. Returns whether there were any.
+    /// Gives up on peers that are overdue, and removes the events that are now settled. Returns
+    /// whether any event was removed.
     fn remove_settled(&mut self, now: Time, broadcast: &Broadcast) -> bool {
         let durable = broadcast.durable();
         let count_before = self.pending.len();
         self.pending.retain(|event, pending| {
-            let is_overdue = pending.until.is_some_and(|until| until <= now);
-            if is_overdue && pending.give_up(broadcast) {
-                self.provisional += 1;
+            let is_overdue = pending.deadline.is_some_and(|deadline| deadline <= now);
+            if is_overdue {
+                let is_incomplete = pending.give_up(broadcast);
+                if is_incomplete {
+                    self.provisional_count += 1;
+                }
             }
 
-            let is_on_disk = durable.covers(*event) && durable.covers_all(&pending.need);
+            let is_on_disk = durable.covers(*event) && durable.covers_all(&pending.needed);
             let is_settled = pending.unanswered.is_empty() && is_on_disk;
             !is_settled
         });
@@ -147,7 +171,7 @@ impl Settling {
 
 impl Node {
     /// Starts settling an event. Once [`Self::is_settled`] returns true, every competing event is
-    /// on this server's disk.
+    /// on this server's disk, unless a peer had to be skipped.
     #[doc(hidden)]
     pub fn settle(&mut self, now: Now, event: EventId) {
         let is_full = self.settling.pending.len() >= PENDING_MAX;
@@ -155,37 +179,40 @@ impl Node {
             return;
         }
 
-        // An older server would skip the request, and never answer.
-        let capable = self.local_links().filter(|(_, peer)| peer.minor >= SETTLES_FROM);
-        let unanswered: BTreeSet<LinkId> = capable.map(|(link, _)| *link).collect();
-        let slowest =
+        // Only the peers at this site are asked, and only those that are new enough. An older
+        // server would skip the request, and never answer.
+        let asked_peers = self.local_links().filter(|(_, peer)| peer.minor >= SETTLES_FROM);
+        let unanswered: BTreeSet<LinkId> = asked_peers.map(|(link, _)| *link).collect();
+        let slowest_round_trip =
             unanswered.iter().map(|link| self.round_trip(*link)).max().unwrap_or_default();
         for link in &unanswered {
             self.send_control(*link, Frame::Settle(Settle { event }));
         }
 
-        let wait = slowest.saturating_mul(2).clamp(WAIT, WAIT_MAX);
-        let until = Some(now.time + wait);
+        let wait = slowest_round_trip.saturating_mul(2).clamp(WAIT_MIN, WAIT_MAX);
+        let deadline = Some(now.time + wait);
         self.settling
             .pending
-            .insert(event, PendingSettle { until, unanswered, need: Vector::new() });
+            .insert(event, PendingSettle { deadline, unanswered, needed: Vector::new() });
     }
 
-    /// Whether no peer is awaited for an event any more.
+    /// Whether an event is settled. This is also true of an event for which [`Self::settle`] was
+    /// never called.
     #[doc(hidden)]
     pub fn is_settled(&self, event: EventId) -> bool {
         !self.settling.pending.contains_key(&event)
     }
 
-    /// The events that another server may have acknowledged to its client, but that take effect here
-    /// only once they are on this server's disk.
+    /// The events that this server has confirmed to peers, but that are not on its disk yet. A peer
+    /// may already have reported success to its client, although the events take effect here only
+    /// once they are on disk.
     #[doc(hidden)]
     pub const fn confirmed_unapplied(&self) -> &Vector {
         &self.settling.confirmed
     }
 
-    /// Ends a tick by answering peers whose events have arrived. Returns whether any event was
-    /// settled since the last call.
+    /// Advances both roles at the end of a tick: answers the peers whose events have arrived, and
+    /// finishes the events that are now settled. Returns whether it finished any.
     #[doc(hidden)]
     pub fn poll_settled(&mut self, now: Now) -> bool {
         self.answer_waiters(now);
@@ -193,22 +220,25 @@ impl Node {
         self.settling.remove_settled(now.time, &self.broadcast)
     }
 
-    /// Answers the peers' requests about events that have arrived, and drops the requests that have expired.
+    /// Answers the peers' requests about events that have arrived, and drops the requests that have
+    /// expired.
     fn answer_waiters(&mut self, now: Now) {
         if self.settling.waiters.is_empty() {
             return;
         }
 
         let own_log_length = self.broadcast.next_seq() - 1;
+
+        // The map is taken out, because sending an answer borrows the whole node.
         let mut waiters = std::mem::take(&mut self.settling.waiters);
-        waiters.retain(|(link, event), until| {
+        waiters.retain(|(link, event), expires_at| {
             let has_arrived = self.broadcast.held_of(event.log) >= event.seq;
             if has_arrived {
                 self.settling.confirmed.raise(event.log, event.seq);
                 let answer = Settled { event: *event, own: own_log_length };
                 self.send_control(*link, Frame::Settled(answer));
             }
-            !has_arrived && *until > now.time
+            !has_arrived && *expires_at > now.time
         });
         self.settling.waiters = waiters;
     }
@@ -217,7 +247,7 @@ impl Node {
     #[cfg(any(test, feature = "models"))]
     #[doc(hidden)]
     pub const fn settled_provisionally(&self) -> u64 {
-        self.settling.provisional
+        self.settling.provisional_count
     }
 }
 
@@ -235,7 +265,7 @@ mod tests {
     use chatty_protocol::types::time::Hlc;
     use chatty_protocol::wire::frame::Events;
 
-    const NOTHING: [(LinkId, Frame); 0] = [];
+    const NO_FRAMES: [(LinkId, Frame); 0] = [];
 
     const fn at(ms: u64) -> Now {
         Now { time: Time::from_micros(ms * 1000), wall_ms: WALL_MS + ms }
@@ -251,8 +281,8 @@ mod tests {
         EventId { log: Log::of(peer(n).origin), seq }
     }
 
-    /// `s1` of three, linked with both others.
-    fn linked() -> Node {
+    /// The node of `s1` in a cluster of three, linked with `s2` and `s3`.
+    fn linked_node() -> Node {
         let loaded = LoadedState::default();
         let since = FeatureVersions(&[]);
         let mut node = Node::new(config(1, 3), &loaded, since, Rng::new(1), at(0));
@@ -260,8 +290,8 @@ mod tests {
         node
     }
 
-    /// Server `n` pushes its first event.
-    fn pushed(n: u8) -> Frame {
+    /// The frame in which server `n` pushes its first event.
+    fn first_event_frame(n: u8) -> Frame {
         let event = unknown_event();
         let log = Log::of(peer(n).origin);
         let chain = event.chain(CHAIN_START);
@@ -289,56 +319,69 @@ mod tests {
 
     #[test]
     fn earlier_peer_events_are_awaited_until_deadline() {
-        let mut node = linked();
-        let own = event(1, 1);
-        let about = (RoomId::new(7), AccountId::new(8), Mid::new(9));
-        node.append_kind(at(0), Hlc::default(), about, (60_000, Vec::new())).unwrap();
-        node.settle(at(0), own);
+        let mut node = linked_node();
+        let own_event = event(1, 1);
+        let identity = (RoomId::new(7), AccountId::new(8), Mid::new(9));
+        let unknown_kind = 60_000;
+        node.append_kind(at(0), Hlc::default(), identity, (unknown_kind, Vec::new())).unwrap();
+        node.settle(at(0), own_event);
         finish_tick(&mut node, at(0));
-        for (n, accepted) in [(2, 1), (3, 0)] {
-            let settled = Settled { event: own, own: accepted };
+
+        // Both peers answer. s2 had written one event by then, and s3 none.
+        for (n, log_length) in [(2, 1), (3, 0)] {
+            let settled = Settled { event: own_event, own: log_length };
             node.frame(at(1), link(n), Frame::Settled(settled)).unwrap();
         }
         finish_tick(&mut node, at(1));
-        assert!(!node.is_settled(own), "all have answered, and the event of s2 is not here");
+        assert!(!node.is_settled(own_event), "both have answered, but the event of s2 is missing");
         assert_eq!(node.settling.next_deadline(), Some(at(250).time));
-        let mut late = node.clone();
+        let mut without_event = node.clone();
 
-        node.frame(at(249), link(2), pushed(2)).unwrap();
-        assert!(!node.poll_settled(at(250)), "it is on its way to the disk");
+        // The event of s2 arrives just before the deadline.
+        node.frame(at(249), link(2), first_event_frame(2)).unwrap();
+        assert!(!node.poll_settled(at(250)), "the event of s2 is not on disk yet");
         finish_tick(&mut node, at(251));
         assert!(node.poll_settled(at(251)));
         assert_eq!(node.settled_provisionally(), 0);
 
-        assert!(late.poll_settled(at(250)), "nobody waits for it any more");
-        assert_eq!(late.settled_provisionally(), 1);
+        // In the copy of the node, the event of s2 never arrives.
+        assert!(without_event.poll_settled(at(250)), "the wait ends at the deadline");
+        assert_eq!(without_event.settled_provisionally(), 1);
     }
 
     #[test]
     fn waiting_peer_is_notified_when_event_arrives() {
-        let mut node = linked();
+        let mut node = linked_node();
+
+        // Both peers ask about an event that has not arrived.
         for n in [2, 3] {
             node.frame(at(0), link(n), Frame::Settle(Settle { event: event(9, 1) })).unwrap();
         }
-        assert_eq!(finish_tick(&mut node, at(599)), NOTHING);
-        let mut late = node.clone();
+        assert_eq!(finish_tick(&mut node, at(599)), NO_FRAMES);
+        let mut without_event = node.clone();
 
+        // The event arrives just before the requests expire, when only s2 is still linked.
         node.link_down(at(599), link(3));
-        node.frame(at(599), link(2), pushed(9)).unwrap();
+        node.frame(at(599), link(2), first_event_frame(9)).unwrap();
         let settled = Settled { event: event(9, 1), own: 0 };
         assert_eq!(finish_tick(&mut node, at(599)), [(link(2), Frame::Settled(settled))]);
-        assert_eq!(finish_tick(&mut node, at(599)), NOTHING, "told once");
+        assert_eq!(finish_tick(&mut node, at(599)), NO_FRAMES, "a request is answered only once");
 
-        assert_eq!(finish_tick(&mut late, at(600)), NOTHING);
-        late.frame(at(600), link(2), pushed(9)).unwrap();
-        assert_eq!(finish_tick(&mut late, at(600)), NOTHING, "they have given up");
+        // In the copy of the node, the event arrives too late.
+        assert_eq!(finish_tick(&mut without_event, at(600)), NO_FRAMES);
+        without_event.frame(at(600), link(2), first_event_frame(9)).unwrap();
+        assert_eq!(
+            finish_tick(&mut without_event, at(600)),
+            NO_FRAMES,
+            "the requests have expired"
+        );
     }
 
     #[test]
     fn confirmed_event_is_unapplied_until_it_is_on_disk() {
-        let mut node = linked();
+        let mut node = linked_node();
         for n in [2, 3] {
-            node.frame(at(0), link(n), pushed(n)).unwrap();
+            node.frame(at(0), link(n), first_event_frame(n)).unwrap();
         }
         node.frame(at(0), link(2), Frame::Settle(Settle { event: event(2, 1) })).unwrap();
         node.poll_settled(at(0));
@@ -351,20 +394,26 @@ mod tests {
 
     #[test]
     fn settle_requests_are_deduplicated_and_bounded() {
-        let mut node = linked();
+        let mut node = linked_node();
         for seq in (1..).take(PENDING_MAX + 1) {
             node.settle(at(0), event(1, seq));
             node.settle(at(0), event(1, seq));
         }
-        assert_eq!(finish_tick(&mut node, at(0)).len(), 2 * PENDING_MAX, "each of both others");
-        let settled = [0, 1].map(|more| node.is_settled(event(1, PENDING_MAX as u64 + more)));
+        assert_eq!(
+            finish_tick(&mut node, at(0)).len(),
+            2 * PENDING_MAX,
+            "one request per event and peer"
+        );
+
+        // The last event within the bound is pending, and the next one counts as settled.
+        let settled = [0, 1].map(|extra| node.is_settled(event(1, PENDING_MAX as u64 + extra)));
         assert_eq!(settled, [false, true]);
     }
 
     /// Builds a state with this many requests from a peer about missing events.
-    fn owing(questions: usize) -> Settling {
+    fn with_waiters(count: usize) -> Settling {
         let mut settling = Settling::default();
-        for seq in (1..).take(questions) {
+        for seq in (1..).take(count) {
             settling.add_waiter(at(0), link(2), Settle { event: event(2, seq) });
         }
         settling
@@ -372,13 +421,13 @@ mod tests {
 
     #[test]
     fn waiters_are_bounded() {
-        assert_eq!(owing(WAITERS_MAX + 1).waiters.len(), WAITERS_MAX);
+        assert_eq!(with_waiters(WAITERS_MAX + 1).waiters.len(), WAITERS_MAX);
     }
 
     #[test]
     #[should_panic(expected = "answers owed to others over their bound")]
     fn too_many_waiters_violate_invariant() {
-        let mut settling = owing(WAITERS_MAX);
+        let mut settling = with_waiters(WAITERS_MAX);
         settling.assert_invariants();
         settling.waiters.insert((link(3), event(2, 1)), Time::default());
         settling.assert_invariants();

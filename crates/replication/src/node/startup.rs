@@ -1,6 +1,9 @@
-//! Startup: a new run accepts clients once it has what the peers at its site held when it started.
+//! Decides when a server that has just started may accept clients.
 //!
-//! The run first waits for its peers to announce which events they hold, and then until those are on its own disk.
+//! The server must first fetch what it missed while it was down. It waits for its peers to announce
+//! which events they hold. What the peers at its own site have announced by then is its *target*.
+//! Startup is complete when the target is on its own disk. A peer may be down or may die meanwhile,
+//! so both waits can time out.
 
 use std::time::Duration;
 
@@ -10,8 +13,8 @@ use chatty_protocol::types::vector::Vector;
 use super::Node;
 use crate::config::Members;
 
-/// How long a new run waits for its peers' announcements before it accepts clients. Also how long
-/// it waits for a server whose link was lost meanwhile.
+/// How long a starting server waits for its peers' announcements. It waits just as long for missing
+/// events that no linked peer holds any more.
 pub(super) const START_WAIT: Duration = Duration::from_millis(1000);
 
 /// The progress of startup.
@@ -19,22 +22,27 @@ pub(super) const START_WAIT: Duration = Duration::from_millis(1000);
 pub(super) enum Startup {
     /// Waiting for the peers' announcements until this deadline.
     AwaitingPeers(Time),
-    /// Fetching these events. The deadline is set while no live peer claims to hold any of the missing ones. Their
-    /// server may have died, so they are awaited only until then.
-    Fetching(Vector, Option<Time>),
+    /// Fetching the events in `target`.
+    Fetching {
+        target: Vector,
+        /// When to complete startup without the missing events. This is set only while no linked
+        /// peer holds any of them, because the server that announced them may have died.
+        give_up_at: Option<Time>,
+    },
     /// Startup is complete.
     Done,
 }
 
 impl Startup {
     pub(super) fn new(members: &Members, now: Time) -> Self {
-        if members.all.len() > 1 { Self::AwaitingPeers(now + START_WAIT) } else { Self::Done }
+        let has_peers = members.all.len() > 1;
+        if has_peers { Self::AwaitingPeers(now + START_WAIT) } else { Self::Done }
     }
 
     pub(super) const fn next_deadline(&self) -> Option<Time> {
         match self {
-            Self::AwaitingPeers(until) => Some(*until),
-            Self::Fetching(_, until) => *until,
+            Self::AwaitingPeers(deadline) => Some(*deadline),
+            Self::Fetching { give_up_at, .. } => *give_up_at,
             Self::Done => None,
         }
     }
@@ -46,22 +54,27 @@ impl Node {
         self.start != Startup::Done
     }
 
-    /// Advances startup, and checks whether a damaged disk has caught up.
+    /// Advances startup. Also declares this server's disk healthy again, if it had lost events and
+    /// has now caught up with the peers.
     pub(crate) fn check_start(&mut self, now: Now) {
-        if let Startup::AwaitingPeers(until) = self.start
-            && (self.broadcast.all_announced() || until <= now.time)
+        if let Startup::AwaitingPeers(deadline) = self.start
+            && (self.broadcast.all_announced() || deadline <= now.time)
         {
-            let target = self.broadcast.claimed_locally().without_imports();
-            self.start = Startup::Fetching(target, None);
+            // A server can serve its clients without the history that was imported from other
+            // chats.
+            let held_at_this_site = self.broadcast.claimed_locally();
+            let target = held_at_this_site.without_imports();
+            self.start = Startup::Fetching { target, give_up_at: None };
         }
 
         self.check_fetched(now.time);
         self.broadcast.check_repaired();
     }
 
-    /// Completes startup once the events being fetched are on the disk, or no peer has offered the missing ones in time.
+    /// Completes startup once the target is on the disk, or no peer has offered the missing events
+    /// in time.
     fn check_fetched(&mut self, now: Time) {
-        let Startup::Fetching(target, give_up_at) = &mut self.start else { return };
+        let Startup::Fetching { target, give_up_at } = &mut self.start else { return };
         let broadcast = &self.broadcast;
         let durable = broadcast.durable();
         if durable.covers_all(target) {
@@ -69,14 +82,20 @@ impl Node {
             return;
         }
 
-        let can_fetch_more =
-            target.iter().any(|(log, upto)| durable.upto(log) < upto.min(broadcast.claims(log)));
+        // `claims` is the most events of a log that any linked peer holds.
+        let can_fetch_more = target.iter().any(|(log, wanted)| {
+            let available = wanted.min(broadcast.claims(log));
+            durable.upto(log) < available
+        });
         if can_fetch_more {
             *give_up_at = None;
-        } else if give_up_at.is_some_and(|deadline| deadline <= now) {
-            self.start = Startup::Done;
-        } else {
-            give_up_at.get_or_insert(now + START_WAIT);
+            return;
+        }
+
+        match *give_up_at {
+            None => *give_up_at = Some(now + START_WAIT),
+            Some(deadline) if deadline <= now => self.start = Startup::Done,
+            Some(_) => {}
         }
     }
 }

@@ -1,9 +1,18 @@
-//! The cluster version. A newer release's additions are used once every server supports them,
-//! judged by the version that it spoke when last linked. From then on, older servers are rejected.
+//! Decides when the features of a newer release may be used, in a cluster whose servers are
+//! upgraded one at a time.
 //!
-//! A release adds features, and a feature stores its data as a [`Change`]. Servers that know this
-//! event kind store and merge the changes of newer features, and enforce them after an upgrade.
-//! Older servers never would.
+//! A *version* here is the minor version of the protocol, which a server reports when it links. A
+//! feature stores its data in [`Change`] events, and each feature needs some version to *enforce*
+//! that data, for example to keep a banned user out. Two rules keep older servers from ignoring it:
+//!
+//! - A feature may write its first change only once every member had the needed version when it was
+//!   last linked.
+//! - Once such a change exists, the cluster *needs* that version, and refuses links to older
+//!   servers.
+//!
+//! A server may still meet a change of a feature that it doesn't know, for example in a newer
+//! server's backup. It stores and forwards the change, asks in its log to be upgraded, and enforces
+//! the change after that.
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::text;
@@ -17,40 +26,42 @@ use super::Node;
 use crate::io::{Output, Peer, Severity};
 use crate::store::{FeatureVersions, LoadedState};
 
-/// What the servers of this cluster must be able to read.
+/// The version that the cluster's data needs, and whether this server has it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct ClusterVersion {
     /// For each feature, the first minor version that enforces its data.
-    since: FeatureVersions,
-    /// The highest minor version that this cluster's data needs, or 0 if features have changed
-    /// nothing. It never decreases.
-    needed: u16,
-    /// Whether this server stores data that it does not enforce.
+    feature_versions: FeatureVersions,
+    /// The highest minor version that any change in this cluster needs, or 0 if there are no
+    /// changes. It never decreases.
+    needed_minor: u16,
+    /// Whether this server is too old for the cluster: it stores changes of features that it
+    /// doesn't know.
     pub(super) is_behind: bool,
 }
 
 impl ClusterVersion {
-    pub(super) fn new(loaded: &LoadedState, since: FeatureVersions) -> Self {
-        Self {
-            since,
-            needed: loaded.features().map(|feature| since.needed(feature)).max().unwrap_or(0),
-            is_behind: loaded.features().any(|feature| since.enforced_since(feature).is_none()),
-        }
+    /// Derives the state from the features that have changes on disk.
+    pub(super) fn new(loaded: &LoadedState, feature_versions: FeatureVersions) -> Self {
+        let needed_minor =
+            loaded.features().map(|feature| feature_versions.needed(feature)).max().unwrap_or(0);
+        let has_unknown_feature =
+            loaded.features().any(|feature| feature_versions.enforced_since(feature).is_none());
+        Self { feature_versions, needed_minor, is_behind: has_unknown_feature }
     }
 
-    /// The log message to emit if this server is too old.
+    /// The log message that asks for an upgrade, or `None` unless this server is too old.
     pub(super) fn advice(&self) -> Option<Output> {
         let message = "this server runs an older version of chatty-server than this cluster needs: \
                     it stores and forwards unknown events without applying them; upgrade it";
         self.is_behind.then(|| Output::Log(Severity::Error, message.into()))
     }
 
-    /// Checks that a server's version is new enough for this cluster.
+    /// Checks that a peer's version is new enough for this cluster.
     ///
     /// # Errors
     /// A message that asks for an upgrade.
     pub(super) fn admits(&self, peer: &Peer) -> Result<(), String> {
-        if !is_enough(peer.minor, self.needed) {
+        if !is_enough(peer.minor, self.needed_minor) {
             return Err(format!(
                 "{} runs an older version of chatty-server than this cluster needs; upgrade it",
                 peer.slot
@@ -65,7 +76,7 @@ fn is_enough(minor: u16, needed: u16) -> bool {
     minor >= needed || bug!(ChangesUnguarded)
 }
 
-/// The bodies of the changes in a frame.
+/// The encoded bodies of the [`Change`] events in a frame from a peer.
 pub(super) fn changes(frame: &Frame) -> impl Iterator<Item = &[u8]> {
     let events: &[_] = match frame {
         Frame::Events(Events { events, .. }) | Frame::Range(Range { events, .. }) => events,
@@ -75,10 +86,10 @@ pub(super) fn changes(frame: &Frame) -> impl Iterator<Item = &[u8]> {
 }
 
 impl Node {
-    /// Whether this cluster has changes of features.
+    /// Whether any feature has written a [`Change`] in this cluster.
     #[doc(hidden)]
     pub const fn uses_changes(&self) -> bool {
-        self.version.needed >= CHANGES_FROM
+        self.version.needed_minor >= CHANGES_FROM
     }
 
     /// Checks whether features may write changes at all. [`Self::check_feature`] checks a specific
@@ -92,22 +103,26 @@ impl Node {
     }
 
     /// Checks whether a feature may write changes: either the cluster already has changes that need
-    /// as new a version, or every configured server had that version when it was last linked.
+    /// as new a version, or every member had that version when it was last linked.
     ///
     /// # Errors
     /// Which servers prevent it, and what to do.
     #[doc(hidden)]
     pub fn check_feature(&self, feature: u16) -> Result<(), Text> {
-        self.require_version(self.version.since.needed(feature))
+        self.require_version(self.version.feature_versions.needed(feature))
     }
 
-    /// Checks that every server has this minor version.
+    /// Checks that every server has at least the minor version `needed`. An error names the servers
+    /// that may not, and says what to do.
     #[doc(hidden)]
     pub fn require_version(&self, needed: u16) -> Result<(), Text> {
-        // A cluster with sites refuses servers that are older than that feature. Their versions can't be checked one by
-        // one, because two sites may never have met.
+        // No server has to be checked if the cluster already refuses older ones. It does so if its
+        // data needs the version. It also does if it has sites, for versions up to the one that
+        // introduced them. Checking each server would not work there, because two sites may never
+        // have met.
+        let is_implied_by_data = needed <= self.version.needed_minor;
         let is_implied_by_sites = self.members().has_sites() && needed <= SITES_FROM;
-        if self.version.needed >= needed || is_implied_by_sites {
+        if is_implied_by_data || is_implied_by_sites {
             return Ok(());
         }
 
@@ -129,7 +144,8 @@ impl Node {
         }
     }
 
-    /// Appends a feature's change, as [`Self::append`] does for other events.
+    /// Appends a feature's change, as [`Self::append`] does for other events. Its timestamp will be
+    /// later than `seen`. `identity` is the event's room, author and ID.
     ///
     /// # Errors
     /// Not every server supports the feature, or the change is too long. Nothing is appended.
@@ -138,27 +154,28 @@ impl Node {
         &mut self,
         now: Now,
         seen: Hlc,
-        about: (RoomId, AccountId, Mid),
+        identity: (RoomId, AccountId, Mid),
         change: &Change,
     ) -> Result<Key, Text> {
         self.check_feature(change.feature)?;
-        self.append_kind(now, seen, about, (Change::KIND, change.encode()))
+        self.append_kind(now, seen, identity, (Change::KIND, change.encode()))
     }
 
-    /// Prepares to apply a change with this body. Servers that do not support its feature are
-    /// disconnected first, so that it is not forwarded to them.
+    /// Raises the version that the cluster needs to that of a change, given as its encoded body.
+    /// Servers that are now too old are disconnected. Call this before the change is applied, so
+    /// that it is not forwarded to them.
     pub(super) fn use_change(&mut self, now: Now, body: &[u8]) {
         let feature = Change::feature_of(body);
-        let since = self.version.since;
-        let is_unknown_feature = since.enforced_since(feature).is_none();
+        let feature_versions = self.version.feature_versions;
+        let is_unknown_feature = feature_versions.enforced_since(feature).is_none();
         if is_unknown_feature && !self.version.is_behind {
             self.version.is_behind = true;
             self.out.extend(self.version.advice());
         }
 
-        let needed = since.needed(feature);
-        if needed > self.version.needed {
-            self.version.needed = needed;
+        let needed = feature_versions.needed(feature);
+        if needed > self.version.needed_minor {
+            self.version.needed_minor = needed;
             self.close_outdated_links(now);
         }
     }
@@ -174,6 +191,7 @@ impl Node {
 
         for (link, reason) in refused {
             self.log(Severity::Error, format!("closed a link: {reason}"));
+            // This closes the link, and removes it from every part of the node.
             self.cut_off(now, link, reason);
         }
     }
