@@ -1,8 +1,18 @@
-//! All server parameters and limits, with their units, defaults and rationale.
+//! A server's identity, timeouts and limits, with their units and defaults. The caller builds a
+//! [`Config`] at startup. Both this crate and the chat layer above it read the values.
 //!
-//! Many of them tune the broadcast, which `docs/internals/broadcast.md` explains. A *feed* is a
-//! peer that pushes a log to this server, which *prunes* the feeds that it doesn't need. A `Have`
-//! frame announces what is on a server's disk, and a `Want` frame requests missing events.
+//! Many values tune the broadcast, which `docs/internals/broadcast.md` explains. Its terms are:
+//!
+//! - A *link* is a connection to another server, which is called a *peer*.
+//! - A *feed* is a peer that *pushes* a log to this server: it forwards each new event without
+//!   being asked. The server *prunes* a feed that it doesn't need by telling it to stop, and
+//!   *grafts* a peer by asking it to push again.
+//! - A `Have` frame announces what is on a server's disk, and a `Want` frame requests missing
+//!   events.
+//! - A *digest* is a hash of all that a server holds. Peers compare digests to notice differences.
+//!
+//! In the limits for clients, an *entry* or *line* is an item of a room's timeline, such as a
+//! message. A request that is rejected *as busy* may be retried later.
 
 mod members;
 
@@ -18,7 +28,7 @@ pub use chatty_protocol::types::roster::VOTERS_MAX;
 pub(crate) use members::reached_by_majority;
 pub use members::{LinkKind, Members};
 
-/// How many links may go on pushing a log to a server before it prunes the others.
+/// How many feeds a server keeps for each log. It prunes the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Feeds {
     /// Never prune: eager reliable broadcast (Cachin, Guerraoui, Rodrigues, algorithm 3.3).
@@ -29,11 +39,11 @@ pub enum Feeds {
 }
 
 impl Feeds {
-    /// One spare feed. With three servers this never prunes. With more, it masks a stuck feed at
-    /// the cost of N-1 extra sends.
+    /// Two feeds, so that one is a spare. With three servers, nothing is ever pruned. With N
+    /// servers, the spare makes up for a stuck feed at the cost of N-1 extra copies of each event.
     pub const DEFAULT: Self = Self::Some(std::num::NonZeroU8::MIN.saturating_add(1));
 
-    /// The limit as a number.
+    /// The maximum number of feeds, or `usize::MAX` if there is no limit.
     pub fn max(self) -> usize {
         match self {
             Self::All => usize::MAX,
@@ -54,13 +64,14 @@ pub struct Mesh {
 /// Who pushes a log to whom before any pruning or grafting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub enum InitialPush {
-    /// Every server pushes to every other, and receivers prune the surplus. Needs no knowledge of
-    /// the topology, and costs up to two floods per log.
+    /// Every server pushes to every other, and receivers prune the surplus. This needs no knowledge
+    /// of the topology. But the first two events of each log flood all links before any feed is
+    /// pruned.
     #[default]
     Flooded,
-    /// The log's own server pushes, plus one spare for each additional feed, chosen by
-    /// configuration order. Assumes a full mesh. Where a link is missing, `Have` and `Want` detect
-    /// it and ask another server to push.
+    /// The server that writes a log pushes it to all others. Any further feeds are chosen by the
+    /// order of the server list. This assumes that all servers are linked. Where a link is missing,
+    /// a `Have` reveals the missing events, and another server is asked to push.
     Pruned,
 }
 
@@ -75,9 +86,9 @@ pub enum LinkReliability {
     ///
     /// Every frame is accompanied by a `Have` for everything held. A standalone `Have` is sent:
     ///
-    /// - after [`Timing::have_tick`], if it has news
+    /// - after [`Timing::have_tick`], if there is something new to announce
     /// - immediately, to a peer that lacks what was announced [`Timing::want_retry_min`] ago
-    /// - every [`Timing::ping_period`], to a peer that has not confirmed it for
+    /// - every [`Timing::ping_period`], to a peer that has not confirmed the announcement for
     ///   [`Timing::suspect_after`]
     #[cfg(any(test, feature = "models"))]
     Lossy,
@@ -90,13 +101,16 @@ pub struct ServerIdentity {
     pub cluster: ClusterId,
     /// The server's name in the configuration.
     pub slot: ServerName,
-    /// The generation of the certificate for that name.
+    /// The generation of the server's certificate. A certificate that is reissued for the same name
+    /// has a higher one.
     pub generation: Generation,
-    /// The id of its disk.
+    /// The ID of the server's disk.
     pub server: ServerId,
-    /// This run's id. It is new at every process start and is persisted before the first `Hello`.
+    /// This run's ID. It is new at every process start, and is persisted before the server links
+    /// with a peer.
     pub origin: Origin,
-    /// The previous run on this disk, and how much of its log the disk holds.
+    /// The ID of the previous run on this disk, and how many events of its log the disk holds.
+    /// `None` in the first run.
     pub prev: Option<(Origin, u64)>,
     /// The server's address, as `host:port`.
     pub addr: String,
@@ -125,7 +139,8 @@ pub struct Config {
 }
 
 impl Config {
-    /// The members of the fixed list.
+    /// The members according to the fixed list in `servers`, whether or not a roster has replaced
+    /// it.
     pub fn members(&self) -> Members {
         Members::fixed(self.me.slot.clone(), self.servers.clone())
     }
@@ -139,63 +154,72 @@ impl Config {
     }
 }
 
-/// Timeouts and intervals. All except the skew are measured by the monotonic clock.
+/// Timeouts and intervals. All except `max_skew_ms` are measured by the monotonic clock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Timing {
-    /// How long a `Have` announcement is delayed for batching. In the second half of that time it
-    /// is piggybacked on any other frame. With the default of 100 ms and 50 servers, each sends 490
-    /// of these frames a second.
+    /// How long a `Have` is delayed, so that it can announce several writes at once. In the second
+    /// half of that time, it leaves early if another frame goes to the same peer. With the default
+    /// of 100 ms and 50 servers, each server sends up to 490 of these frames a second.
     pub have_tick: Duration,
-    /// How long a `Have` to the log's own server is delayed. That server's clients wait for this
-    /// acknowledgement, so by default it is sent immediately.
+    /// How long a `Have` is delayed if it goes to the server that writes the log. That server's
+    /// clients wait for this acknowledgement, so by default it is sent immediately.
     pub ack_tick: Duration,
-    /// How long to wait before requesting an event that was announced but not pushed: 50 ms on a
-    /// LAN, and twice the 99th percentile of the round trip on a WAN. Requesting at once would
-    /// cause duplicates whenever frames are slightly late (as in Riak's trees).
+    /// How long to wait before requesting an event that was announced but not pushed. The default
+    /// of 50 ms suits a LAN. On a WAN, twice the 99th percentile of the round trip is suitable.
+    /// Requesting at once would cause duplicates whenever a push is slightly late. The name comes
+    /// from the `IHAVE` message of the Plumtree protocol.
     pub ihave_timeout: Duration,
-    /// How long to wait before requesting the events missing before a pushed one: 20 ms on a LAN.
+    /// How long to wait before requesting missing events, when a later event of their log was
+    /// pushed. The default of 20 ms suits a LAN.
     pub gap_delay: Duration,
-    /// How long to wait for a response before asking another link. The wait doubles, with jitter.
+    /// How long to wait for the response to a `Want` before asking another peer. The wait doubles
+    /// with each retry, with jitter.
     pub want_retry_min: Duration,
-    /// The longest that the doubled wait becomes. Retries continue as long as a live link has the
-    /// events.
+    /// The longest wait between retries of a `Want`. Retries continue as long as a linked peer has
+    /// the events.
     pub want_retry_max: Duration,
     /// How often to compare digests with a random link.
     pub digest_period: Duration,
     /// How often to ping every link.
     pub ping_period: Duration,
-    /// How long a link may be silent before nothing waits for it any more.
+    /// How long a link may be silent before it is *suspect*: the server stops waiting for that
+    /// peer, but keeps the link open.
     pub suspect_after: Duration,
     /// How long a link may be silent before it is closed.
     pub down_after: Duration,
-    /// The ping timeout after the kernel reports that the peer is dead.
+    /// How long a peer has to answer a ping after the kernel has reported that its port is closed.
     pub probe_timeout: Duration,
     /// How long users still appear online after their connection is lost.
     pub grace: Duration,
-    /// The maximum clock skew that is followed, in milliseconds. A server half this far from the
-    /// median rejects writes.
+    /// How far the servers' clocks may differ, in milliseconds. A timestamp that is further ahead
+    /// doesn't advance this server's clock. A server whose clock is more than half this far from
+    /// the voters' median rejects writes. Once all servers correct their clocks, both limits are 30
+    /// minutes instead (see `node/clock.rs`).
     pub max_skew_ms: u64,
     /// How long to wait for replication before acknowledging a message as merely stored.
     pub ack_timeout: Duration,
-    /// How long an attach waits for what the client has seen at another server.
+    /// How long a client's attach waits for this server to fetch the events that the client has
+    /// seen at another server.
     pub attach_wait: Duration,
-    /// A surplus feed is pruned at its second duplicate within this time.
+    /// A surplus feed is pruned when it delivers a second duplicate event within this time.
     pub prune_window: Duration,
     /// The minimum interval between prunes of one link for one log.
     pub prune_period: Duration,
-    /// A session gets a newer token at most this often.
+    /// The minimum interval between updates of a session's token.
     pub token_period: Duration,
-    /// How often to look for expired messages.
+    /// How often to look for expired messages, and to advance the retention cutoff (the *floor*).
     pub floor_period: Duration,
     /// How long read markers stay in memory before they are persisted. Until then all servers know
-    /// them, and they are lost only if all servers die at once. The default is half an hour, so
-    /// that a power cut marks little as unread again. If 200 users read 20 rooms for an hour a day,
-    /// that is up to 3 million writes a year, each leaving about 60 bytes: 175 MB on every disk.
-    /// Ten hours a day cost ten times as much.
+    /// them, and they are lost only if all servers die at once.
+    ///
+    /// The default of half an hour is a compromise. With a longer wait, a power cut makes more
+    /// messages unread again. A shorter one uses more disk space: if 200 users read 20 rooms for an
+    /// hour a day, the default already causes up to 3 million writes a year. Each takes about 60
+    /// bytes, which makes 175 MB on every disk. Ten hours a day cost ten times as much.
     pub marks_wait: Duration,
-    /// How long after attaching a client may be asked to move to a less loaded server. Zero
-    /// disables rebalancing. The default is two minutes, so that a client that just had to move is
-    /// not moved again.
+    /// How long a client must have been attached before it may be asked to move to a less loaded
+    /// server. Zero disables rebalancing. The default is two minutes, so that a client that just
+    /// had to move is not moved again.
     pub settled: Duration,
 }
 
@@ -240,11 +264,11 @@ pub struct Limits {
     pub buffers_bytes: usize,
     /// How many of each log's newest events are cached for peers. Older ones are read from disk.
     pub tail_events: usize,
-    /// The maximum size of these caches for all logs together, in bytes. Beyond that, the log that
-    /// has been idle longest is evicted first.
+    /// The maximum bytes of events cached for peers, for all logs together. Beyond that, the log
+    /// that has been idle longest is evicted first.
     pub tails_bytes: usize,
-    /// The maximum bytes of live frames queued for one link. Beyond that, the queue is dropped and
-    /// the peer requests what it missed.
+    /// The maximum bytes of pushed events queued for one link. Beyond that, the queue is dropped
+    /// and the peer requests what it missed.
     pub live_queue_bytes: usize,
     /// The maximum bytes queued for one client. Beyond that, entries are dropped and the client
     /// refetches the room.
@@ -252,8 +276,8 @@ pub struct Limits {
     /// The maximum number of a client's requests queued behind a disk read. Beyond that, they are
     /// rejected as busy.
     pub session_requests: usize,
-    /// The maximum size of these requests in bytes. A request that is too long for its kind is
-    /// rejected as invalid before it is queued.
+    /// The maximum bytes of one client's queued requests. A request that is too long for its kind
+    /// is rejected as invalid before it is queued.
     pub session_request_bytes: usize,
     /// The maximum bytes of queued requests for all clients together. Beyond that, each client may
     /// queue one request, and more are rejected as busy.
@@ -261,8 +285,9 @@ pub struct Limits {
     /// The maximum bytes of unread responses for all clients together. Beyond that, the client that
     /// has been stalled longest is disconnected.
     pub answers_bytes: usize,
-    /// The maximum bytes of entries delivered since the oldest one that a client has not read,
-    /// counting each entry once. Beyond that, this client is disconnected.
+    /// How far a client may fall behind in reading its entries, in bytes. What counts is all that
+    /// the server has delivered to any client since this client's oldest unread entry, with each
+    /// entry counted once. Beyond that, this client is disconnected.
     pub lines_bytes: usize,
     /// The maximum bytes of events not yet on disk. Beyond that, sends are rejected as busy, and
     /// events from peers are dropped and requested later.
@@ -271,22 +296,22 @@ pub struct Limits {
     pub range_window_bytes: usize,
     /// How many recent entries are cached for reconnecting clients.
     pub recent_lines: usize,
-    /// A client that missed more events than this, or more bytes than fit in its queue, refetches
-    /// its rooms.
+    /// The maximum number of events scanned to find what a reconnecting client has missed. A client
+    /// that missed more, or more bytes than fit in its queue, refetches its rooms.
     pub since_scan: usize,
-    /// How many recent message ids are cached to detect duplicates. Older ones may have to be looked
-    /// up on disk.
+    /// How many recent message ids are cached to detect duplicates. Older ones may have to be
+    /// looked up on disk.
     pub recent_mids: usize,
-    /// A server that lacks more events than this attaches no clients.
+    /// The maximum number of events that a server may lack and still accept clients.
     pub attach_lag: usize,
-    /// The rate and burst limit, in messages per second, for one account on one server. Other
-    /// requests are weighted by their cost. Beyond that, requests are rejected as busy, with a
-    /// retry delay.
+    /// How many messages one account may send to one server, both per second and in one burst.
+    /// Other requests count too, weighted by their cost. Beyond that, requests are rejected as
+    /// busy, with a retry delay.
     pub session_rate: u32,
     /// How many guest accounts may be created per second.
     pub guest_rate: u32,
-    /// The burst limit for guest accounts. Beyond that, clients without an account are rejected as
-    /// busy.
+    /// How many guest accounts may be created in one burst. Beyond that, clients without an account
+    /// are rejected as busy.
     pub guest_burst: u32,
     /// The maximum number of accounts. Beyond that, clients without one are rejected. Each
     /// permanently takes about 300 bytes of memory on every server.
@@ -302,17 +327,18 @@ pub struct Limits {
     /// The maximum number of direct conversations that one account may start during one run of a
     /// server. The stored data does not record who started a conversation.
     pub conversations_each: usize,
-    /// The rate and burst limit, in entries per second, for lists (rooms, who, status) of all
-    /// clients together. Beyond that, list requests are rejected as busy.
+    /// How many list items (of rooms, users or status) all clients together may request, both per
+    /// second and in one burst. Beyond that, list requests are rejected as busy.
     pub list_rate: u32,
-    /// The rate and burst limit, in messages per second, for one room on one server.
+    /// How many messages one room accepts on one server, both per second and in one burst.
     pub room_rate: u32,
     /// The maximum number of attached clients. Beyond that, they are rejected as busy.
     pub sessions: usize,
     /// The maximum number of unread direct messages per sender that are delivered at attach.
     /// Together they must fit in the client's queue. The client is notified if there are more.
     pub waiting_lines: usize,
-    /// The maximum number of timeline entries scanned for those messages, across all conversations.
+    /// The maximum number of timeline entries scanned to find a user's unread messages, across all
+    /// conversations.
     pub waiting_scan: usize,
     /// The maximum size of a file. 0 turns attachments off.
     pub file_bytes: u64,
@@ -324,20 +350,21 @@ pub struct Limits {
     pub password_chars: usize,
 }
 
-/// The memory that the default limits assume, in bytes.
-const FULL_MEMORY: u64 = 2 << 30;
+/// The memory that the default limits assume: 2 GiB.
+const ASSUMED_MEMORY_BYTES: u64 = 2 << 30;
 
 impl Limits {
-    /// Fits the queues and caches to a machine with this much memory, by scaling their default
-    /// limits down in proportion. It never raises a limit.
+    /// Fits the queues and caches to a machine with `bytes` of memory, by scaling their default
+    /// limits down in proportion. A limit that is already lower stays as it is.
     #[must_use]
     pub fn within_memory(mut self, bytes: u64) -> Self {
-        if bytes >= FULL_MEMORY {
+        if bytes >= ASSUMED_MEMORY_BYTES {
             return self;
         }
 
         let defaults = Self::default();
-        // Every queue and cache keeps room for the largest thing that passes through it.
+        // Every queue and cache keeps room for the largest thing that passes through it, with a
+        // margin. That is the response to a `Want`.
         let minimum = defaults.range_window_bytes * 2;
         let scalable = [
             (&mut self.buffer_bytes, defaults.buffer_bytes),
@@ -351,7 +378,8 @@ impl Limits {
         ];
 
         for (limit, default) in scalable {
-            let scaled = usize::try_from(default as u64 * bytes / FULL_MEMORY).unwrap_or(default);
+            let scaled =
+                usize::try_from(default as u64 * bytes / ASSUMED_MEMORY_BYTES).unwrap_or(default);
             *limit = scaled.max(minimum).min(*limit);
         }
         self
@@ -432,8 +460,8 @@ mod tests {
         };
         assert_eq!(total(Limits::default().within_memory(192 << 20)), 111 << 20);
         assert_eq!(Limits::default().within_memory(u64::MAX), Limits::default());
-        let own = Limits { unsaved_bytes: 4096, ..Limits::default() };
-        assert_eq!(own.within_memory(192 << 20).unsaved_bytes, 4096);
+        let already_low = Limits { unsaved_bytes: 4096, ..Limits::default() };
+        assert_eq!(already_low.within_memory(192 << 20).unsaved_bytes, 4096);
     }
 
     #[test]

@@ -1,9 +1,17 @@
-//! Keeps the servers' logs equal: reliable broadcast, membership, clocks and the logic of storage.
+//! The replication layer of a chatty server. It keeps the logs of events equal on all servers.
 //!
-//! Inputs in, outputs out, time and randomness as arguments: it does no I/O and reads no clock. The broadcast is in
-//! [`broadcast`].
+//! This crate is a pure state machine. It takes inputs and returns outputs, and gets the time and
+//! randomness as arguments. It does no I/O and reads no clock. The core crate builds the chat on
+//! top of it.
 //!
-//! In reading order, each using only those above it:
+//! The modules are declared in reading order, and each uses only those before it:
+//!
+//! - [`config`]: a server's identity, timeouts and limits, and the list of its peers
+//! - [`store`]: which rows a write produces, and how queries are answered from them
+//! - [`io`]: the inputs and outputs of a server's state machine
+//! - [`broadcast`]: reliable broadcast, by which every event reaches every server once
+//! - [`node`]: membership, clocks and failure detection around the broadcast
+//! - `kit`: helpers for tests and simulations
 
 pub mod config;
 pub mod store;

@@ -1,8 +1,15 @@
-//! The cluster's servers as replication and sessions see them, whether they come from a fixed list
-//! or from a roster.
+//! [`Members`] is the list of the cluster's servers, as replication and client sessions see it. It
+//! comes from the roster, or from the fixed list in the configuration while there is no roster.
 //!
-//! This answers who is at which site, who links with whom, and which servers form a quorum. While
-//! the voters change, there are two sets of them, and a quorum needs a majority of both.
+//! The list answers these questions:
+//!
+//! - Which servers should clients use? Each server has a *stage*: it is joining, a full member, or
+//!   leaving. Only full members are offered to clients.
+//! - Which servers link with each other? A *site* is a group of servers at one location, and a
+//!   server that names no site is at the *main* site. A server outside the main site that is not a
+//!   voter *may be away*: other sites neither dial it nor wait for it.
+//! - Which servers form a *quorum*? Normally that is a majority of the voters. While the voters
+//!   change, there are two sets of them, and a quorum needs a majority of both.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,14 +19,15 @@ use chatty_protocol::types::id::ServerName;
 use chatty_protocol::types::roster::{ClusterView, Stage, VOTERS_MAX};
 use chatty_protocol::types::server::ServerAddr;
 
-/// Where a link leads. Sites are ordered by name, with the main site first.
+/// Where a link to another server leads. Sites are ordered by name, with the main site first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum LinkKind {
     /// To the same site.
     Local,
-    /// To an earlier site. This end pings, and chooses the link that carries events.
+    /// To a site that is earlier in that order. This end sends the regular pings, and chooses which
+    /// link between the sites carries events.
     Uplink,
-    /// The other end of an uplink.
+    /// To a site that is later in that order. This is the other end of an uplink.
     Downlink,
 }
 
@@ -28,21 +36,24 @@ pub enum LinkKind {
 pub struct Members {
     /// This server.
     pub me: ServerName,
-    /// All servers, in the same order everywhere.
+    /// All servers, including this one. Every server has them in the same order.
     pub all: Vec<ServerAddr>,
     /// The servers of `all`, at the addresses that clients use.
     for_clients: Vec<ServerAddr>,
-    /// The stage of each of `all`.
+    /// The stage of each server in `all`, in the same order.
     stages: Vec<Stage>,
+    /// The voters. While they change, these are the old ones.
     voters: Vec<ServerName>,
     /// The voters after the change that is in progress, if there is one.
     next_voters: Option<Vec<ServerName>>,
-    /// The site of each server that is not at the main one.
+    /// Maps a server's name to the name of its site, which has the same type. Servers at the main
+    /// site have no entry.
     sites: BTreeMap<ServerName, ServerName>,
 }
 
 impl Members {
-    /// Roster 0: a fixed list, of which the first [`VOTERS_MAX`] are the voters.
+    /// The members of a cluster without a roster. The first [`VOTERS_MAX`] servers of `all` are the
+    /// voters, and all servers are full members at the main site.
     pub fn fixed(me: ServerName, all: Vec<ServerAddr>) -> Self {
         let voters = all.iter().take(VOTERS_MAX).map(|server| server.name.clone()).collect();
         Self {
@@ -56,7 +67,7 @@ impl Members {
         }
     }
 
-    /// The members of a roster.
+    /// The members of the roster in `view`, which also has their addresses and sites.
     pub fn of(me: ServerName, view: &ClusterView) -> Self {
         let roster = &view.roster;
         let for_clients = roster.members.iter().map(|member| ServerAddr {
@@ -80,7 +91,7 @@ impl Members {
         }
     }
 
-    /// This server's index in the list.
+    /// This server's index in `all`, or 0 if it is not listed.
     pub fn index(&self) -> usize {
         self.all.iter().position(|server| server.name == self.me).unwrap_or(0)
     }
@@ -100,8 +111,8 @@ impl Members {
         &self.for_clients
     }
 
-    /// The servers that this one's clients should use: those that are neither joining nor leaving.
-    /// If any of them is at this site, the ones at other sites are left out.
+    /// The servers that this server's clients should use, at the addresses for clients. These are
+    /// the full members at this site or, if there are none, all full members.
     pub fn serving(&self) -> impl Iterator<Item = &ServerAddr> {
         let has_local = self.full_members().any(|server| !self.is_remote(&server.name));
         self.full_members().filter(move |server| !has_local || !self.is_remote(&server.name))
@@ -123,7 +134,7 @@ impl Members {
         self.sites.get(name)
     }
 
-    /// Whether a server is at another site than this one.
+    /// Whether the named server is at a different site from this server.
     pub fn is_remote(&self, name: &ServerName) -> bool {
         self.site(name) != self.site(&self.me)
     }
@@ -134,19 +145,21 @@ impl Members {
     }
 
     /// Whether this server dials the named one, and waits for it in operations that need all
-    /// servers.
+    /// servers. That holds for all servers except those at other sites that may be away.
     pub fn relies_on(&self, name: &ServerName) -> bool {
         !self.is_remote(name) || !self.may_be_away(name)
     }
 
-    /// Whether this server and the named one should be linked. Sites without a vote reach each
-    /// other through the voters.
+    /// Whether this server and the named one should be linked, whichever of them dials. Only two
+    /// servers at different sites that both may be away are not. They reach each other through the
+    /// voters.
     pub fn links_with(&self, name: &ServerName) -> bool {
         self.relies_on(name) || !self.may_be_away(&self.me)
     }
 
     /// What kind of link this server has to the named one.
     pub fn link_kind(&self, name: &ServerName) -> LinkKind {
+        // The main site is `None`, which sorts before every name.
         match self.site(&self.me).cmp(&self.site(name)) {
             Ordering::Equal => LinkKind::Local,
             Ordering::Greater => LinkKind::Uplink,
@@ -160,7 +173,8 @@ impl Members {
         self.voters.iter()
     }
 
-    /// Whether the server is a voter, or becomes one in the change that is in progress.
+    /// Whether a server counts towards a quorum: it is a voter, or becomes one in the change that
+    /// is in progress.
     pub fn counts(&self, name: &ServerName) -> bool {
         self.voter_sets().any(|voters| voters.contains(name))
     }
@@ -170,15 +184,18 @@ impl Members {
         self.voters.len() / 2 + 1
     }
 
-    /// The highest value that a quorum has reached: a majority of the voters and, during a change,
-    /// also a majority of the next voters.
+    /// The highest value that a quorum has reached, where `value` gives each server's value. For
+    /// example, if three voters hold 9, 7 and 2 events of a log, a quorum has reached 7.
+    ///
+    /// While the voters change, this is the lower of the results for the old and the next voters.
     pub fn reached_by_quorum(&self, value: impl Fn(&ServerName) -> u64) -> u64 {
         self.voter_sets().map(|voters| reached_by_majority(voters, &value)).min().unwrap_or(0)
     }
 
-    /// Whether the servers that `includes` accepts are a quorum. At most one side of a partition
-    /// is.
+    /// Whether the servers for which `includes` is true form a quorum. At most one side of a
+    /// network partition does.
     pub fn is_quorum(&self, includes: impl Fn(&ServerName) -> bool) -> bool {
+        // Included servers have the value 1, and the others 0.
         self.reached_by_quorum(|name| u64::from(includes(name))) > 0
     }
 
