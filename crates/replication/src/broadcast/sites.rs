@@ -1,10 +1,18 @@
-//! Links between sites, which may be slow or metered.
+//! Decides which link carries events between sites, and measures how far this server is behind when
+//! other sites are left out.
 //!
-//! Sites are ordered by name, with the main site first. An *uplink* is a link to a server of an earlier site.
+//! A *site* is a group of servers at one location. Links between sites may be slow or metered.
+//! Sites are ordered by name, with the main site first. An *uplink* is a link to a server of an
+//! earlier site.
 //!
-//! One server of a site chooses one of its uplinks as the *carrier*. Both ends push and request events only on that
-//! link, so each event crosses once. The other links between sites are *spares*. They carry acknowledgements, and they
+//! In each site but the main one, one server chooses one of its uplinks as the *carrier*. Both ends
+//! push and request events only on that link, so each event crosses once. The other links between
+//! sites are *spares*. They carry *announcements*, by which a server says what is on its disk. They
 //! carry events only if the carrier doesn't deliver them.
+//!
+//! A peer *claims* the events that it has announced or sent. This server's *lag* is the number of
+//! claimed events that its disk lacks. A backlog from another site must not keep a server from
+//! serving clients, so the node asks this file for the claims and the lag without other sites.
 
 use std::time::Duration;
 
@@ -16,7 +24,8 @@ use chatty_protocol::types::vector::Vector;
 use super::{Broadcast, Frame, Link};
 use crate::config::LinkKind;
 
-/// A link between sites takes only one in this many of its turns to compare digests.
+/// A server regularly sends a digest of what it holds to a random link. If that link leads to
+/// another site, the digest is sent only one time in this many.
 pub(super) const DIGEST_ONE_IN: u64 = 100;
 /// How long events must have failed to arrive before a spare link is asked for them.
 pub(super) const SPARE_AFTER: Duration = Duration::from_secs(30);
@@ -44,28 +53,31 @@ impl Broadcast {
             .collect()
     }
 
-    /// Keeps one carrier while this is the first responsive server of its site, and none otherwise.
+    /// Chooses this server's carrier, and notifies the peers whose links change their role. Only
+    /// the first responsive server of a site, by name, has a carrier.
     pub(super) fn choose_carrier(&mut self, now: Time) {
-        // The main site has no uplinks.
+        // `None` is the main site, which has no uplinks.
         if self.members.site(&self.members.me).is_none() {
             return;
         }
 
         let carrier = if self.is_first_of_site() { self.best_uplink() } else { None };
+        let should_carry = |id: LinkId| Some(id) == carrier;
         let changed: Vec<LinkId> = self
             .uplinks()
-            .filter(|(id, link)| link.is_carrier != (Some(**id) == carrier))
+            .filter(|(id, link)| link.is_carrier != should_carry(**id))
             .map(|(id, _)| *id)
             .collect();
 
         for link in changed {
-            let is_carrier = Some(link) == carrier;
+            let is_carrier = should_carry(link);
             self.send_control(link, Frame::Carrier(is_carrier));
             self.set_carrier(now, link, is_carrier);
         }
     }
 
-    /// Whether this server's name sorts before those of all responsive peers at its site.
+    /// Whether this server's name sorts before the names (`slot`) of all responsive peers at its
+    /// site.
     fn is_first_of_site(&self) -> bool {
         self.links
             .values()
@@ -77,9 +89,10 @@ impl Broadcast {
         self.links.iter().filter(|(_, link)| link.kind == LinkKind::Uplink)
     }
 
-    /// The uplink that should be the carrier. It prefers a responsive link, then the earliest site, and then the link
-    /// that is the carrier already.
+    /// The uplink that should be the carrier. It prefers a responsive link, then the earliest site,
+    /// and then the link that is the carrier already.
     fn best_uplink(&self) -> Option<LinkId> {
+        // `false` sorts before `true`, and the main site (`None`) before all other sites.
         let (id, _) = self.uplinks().min_by_key(|(_, link)| {
             (link.suspect, self.members.site(&link.peer.slot), !link.is_carrier)
         })?;
@@ -93,12 +106,18 @@ impl Broadcast {
         {
             link.is_carrier = is_carrier;
             self.files.set_remote(id, is_carrier);
-            self.on_ping(now, id);
+            self.announce_now(now, id);
         }
     }
 
-    /// Sends pending announcements to another site along with a ping or its answer.
+    /// Lets pending announcements to another site travel with the ping or pong that this server is
+    /// about to send.
     pub(crate) fn on_ping(&mut self, now: Time, link: LinkId) {
+        self.announce_now(now, link);
+    }
+
+    /// Makes the next flush send a link's pending announcements, if it leads to another site.
+    fn announce_now(&mut self, now: Time, link: LinkId) {
         if let Some(link) = self.links.get_mut(&link)
             && link.is_remote()
             && !link.unannounced.is_empty()
@@ -107,19 +126,24 @@ impl Broadcast {
         }
     }
 
-    /// Like [`Self::claimed`], for the servers of this site.
+    /// The events that the linked servers of this site claim, except in forked logs.
     #[doc(hidden)]
     pub fn claimed_locally(&self) -> Vector {
         self.claimed_where(|link| !link.is_remote())
     }
 
-    /// Whether every other server of this site, linked or not, has announced events that this disk lacks. That happens
-    /// when an empty disk has begun to catch up and then loses its links.
+    /// Whether every other server of this site, linked or not, has announced events that this disk
+    /// lacks. That happens when an empty disk has begun to catch up and then loses its links.
+    ///
+    /// Servers that have announced nothing are left out. If none remains, the result is `false`.
     #[doc(hidden)]
     pub fn is_behind_site(&self) -> bool {
         let local_peers = self.members.others().filter(|peer| !self.members.is_remote(&peer.name));
         let mut peer_disks = local_peers
-            .filter_map(|peer| self.disks.get(&self.name_holders.get(&peer.name)?.server))
+            .filter_map(|peer| {
+                let disk_id = self.name_holders.get(&peer.name)?.server;
+                self.disks.get(&disk_id)
+            })
             .peekable();
 
         let has_peers = peer_disks.peek().is_some();
@@ -127,35 +151,42 @@ impl Broadcast {
             && peer_disks.all(|disk| disk.iter().any(|(log, upto)| self.is_behind_in(*log, *upto)))
     }
 
-    /// Whether this disk has fewer than `upto` events of a log. Imports and forked logs don't count.
+    /// Whether this disk has fewer than `upto` events of a log. Imports and forked logs don't
+    /// count.
     fn is_behind_in(&self, log: Log, upto: u64) -> bool {
         self.durable.upto(log) < upto && !log.origin.is_import() && !self.is_forked(log)
     }
 
-    /// Like [`Self::claimed`], without other sites that have no vote.
+    /// The events that the linked servers which this server relies on claim, except in forked logs.
+    /// It relies on the servers of its own site, those of the main site, and the voters.
     #[doc(hidden)]
     pub fn claimed_by_relied(&self) -> Vector {
         self.claimed_where(|link| self.members.relies_on(&link.peer.slot))
     }
 
-    /// The [lag](Self::lag) without the backlog of other sites, even if a server of this site already has that backlog.
+    /// The [lag](Self::lag) in the logs that the linked servers of this site are writing. Other
+    /// logs don't count, even if a server of this site has them already. In a cluster without
+    /// sites, all logs count.
     pub(crate) fn local_lag(&self) -> u64 {
         if !self.members.has_sites() || bug!(SiteBacklogBlocks) {
             return self.lag();
         }
-        self.sum_claimed(|log, upto| if self.is_local(log) { self.lag_of(log, upto) } else { 0 })
+        self.sum_claimed(|log, upto| {
+            if self.is_written_by_local_peer(log) { self.lag_of(log, upto) } else { 0 }
+        })
     }
 
     /// Whether a linked server of this site writes the log.
-    fn is_local(&self, log: Log) -> bool {
+    fn is_written_by_local_peer(&self, log: Log) -> bool {
         self.links.values().any(|link| !link.is_remote() && link.is_own(log))
     }
 
-    /// What these peers hold of the logs in which they are ahead of this disk. Imports, forked logs and the backlog of
-    /// other sites are left out.
+    /// The logs in which a peer on one of `links` is ahead of this disk, each with the highest
+    /// claim. Imports, forked logs and the backlog of other sites are left out.
     pub(crate) fn unsaved_claims(&self, links: impl Iterator<Item = LinkId>) -> Vector {
-        let is_of_this_site =
-            |log: Log| !self.members.has_sites() || log == self.own || self.is_local(log);
+        let is_of_this_site = |log: Log| {
+            !self.members.has_sites() || log == self.own || self.is_written_by_local_peer(log)
+        };
         links
             .flat_map(|link| self.held_by(link))
             .filter(|(log, upto)| self.lag_of(*log, *upto) > 0 && is_of_this_site(*log))
