@@ -1,9 +1,22 @@
-//! The replication layer, which keeps the logs equal on all servers: links, broadcast, clock and
-//! health. It knows nothing about rooms, users or clients.
+//! `Node` is one server's part in keeping the logs equal on all servers. It holds the *links* (the
+//! connections to other servers), and connects the broadcast with membership, clocks and failure
+//! detection. It knows nothing about rooms, users or clients.
 //!
-//! `Node` is a state machine. The core's `Replica` calls `Node::tick` with the host's clocks, passes it links, frames
-//! and completed writes, and ends with `Node::flush`. What must be sent, written or logged then comes out of
-//! `Node::poll_output`. The chat layer writes and sends through `Node::append` and `Node::emit`.
+//! `Node` is a state machine, which the core's `Replica` calls in rounds called *ticks*:
+//!
+//! 1. `Node::tick` takes the host's clocks, and returns the cluster time for the other calls.
+//! 2. `Replica` passes on what has happened, such as new links, frames and completed writes. The
+//!    chat layer writes and sends through `Node::append` and `Node::emit`.
+//! 3. `Node::flush` ends the tick.
+//! 4. `Node::poll_output` returns what the *driver* (the event loop or the simulator) must send,
+//!    write or log.
+//!
+//! This file has the state, these entry points, and the queries about the server's status. It also
+//! handles a *drain*: before a planned stop, the server accepts no more clients, and waits until
+//! its events and files are on other disks. The submodules add further methods to `Node`.
+//!
+//! In a [`Peer`], `slot` is the server's name, `server` is the ID of its disk, and `minor` is the
+//! minor version of its protocol.
 
 pub mod availability;
 pub mod clock;
@@ -65,7 +78,7 @@ use version::ClusterVersion;
 #[doc(hidden)]
 pub use write::Unwritable;
 
-/// The cost in bytes that a control frame is assumed to have.
+/// The size in bytes that flow control assumes for a control frame, such as a ping.
 const CONTROL_FRAME_COST: usize = 64;
 
 /// This server's replication state.
@@ -74,36 +87,50 @@ const CONTROL_FRAME_COST: usize = 64;
 pub struct Node {
     #[doc(hidden)]
     pub config: Arc<Config>,
+    /// When this run started.
     #[doc(hidden)]
     pub started: Time,
     #[doc(hidden)]
     pub rng: Rng,
+    /// Issues timestamps, and decides whether this server is fenced for a wrong clock.
     #[doc(hidden)]
     pub clock: Clock,
+    /// Derives the cluster time from the corrected wall clock.
     pub(crate) time: ClusterTime,
+    /// Guards against a date that jumps far ahead.
     date: DateGuard,
+    /// Corrects the host's wall clock, so that it follows the voters.
     #[doc(hidden)]
     pub drift: drift::Drift,
+    /// What is remembered about peers after their links have closed.
     #[doc(hidden)]
     pub link_records: sites::LinkRecords,
-    /// Whether the log last said that the wall clock is behind the cluster time.
+    /// Whether the operator was last told that the wall clock is behind the cluster time.
     logged_behind: bool,
     #[doc(hidden)]
     pub broadcast: Broadcast,
+    /// Detects dead links.
     #[doc(hidden)]
     pub health: Health,
+    /// The roster, and the protocol that changes it.
     #[doc(hidden)]
     pub membership: Membership,
-    /// How far this server has got in leaving the cluster.
+    /// How far this server has got in leaving the cluster, or `None` if it is not leaving.
     departure: Option<Departure>,
+    /// The peer on each open link.
     #[doc(hidden)]
     pub links: BTreeMap<LinkId, Peer>,
+    /// Waits for the peers' concurrent events, for example to decide who has claimed a name first.
     settling: Settling,
+    /// Which features all servers support, and which servers are too old to link.
     version: ClusterVersion,
-    /// Links closed because their servers are no longer admitted, until [`Node::take_cut_off`] reports them.
-    cut_off: Vec<(LinkId, Peer)>,
+    /// The links that [`Node::cut_off`] has closed, until [`Node::take_cut_off`] reports them.
+    closed_links: Vec<(LinkId, Peer)>,
+    /// How far this run has got in fetching what its peers held when it started.
     start: Startup,
+    /// Decides whether this server withdraws, or is cut off from the majority.
     availability: Availability,
+    /// Logs the progress while this server is far behind.
     #[doc(hidden)]
     pub catch_up: CatchUp,
     /// Whether the last disk write failed.
@@ -113,19 +140,26 @@ pub struct Node {
     pub settings: settings::ClusterSettings,
     /// Whether the disk has space for client writes.
     has_disk_space: bool,
+    /// Whether the operator has requested a drain or a stop.
     lifecycle: Lifecycle,
-    /// What this server held when a drain started.
-    drained: Vector,
-    /// The files that it held whole at that moment.
-    drained_files: BTreeSet<FileKey>,
+    /// The events that this server held when the last drain started.
+    events_to_drain: Vector,
+    /// The complete files that this server held when the current drain started.
+    files_to_drain: BTreeSet<FileKey>,
+    /// When this server's certificate expires, in Unix milliseconds, once the driver has reported
+    /// that.
     #[doc(hidden)]
     pub certificate_ends_ms: Option<u64>,
-    /// The log that takes imported events which only a damaged disk had.
+    /// The log to which imported events are written again after they were salvaged from a damaged
+    /// disk.
     recovered_imports: Option<ImportLog>,
-    /// The log for writes that override a value from the future, and its last timestamp.
+    /// An extra log of this run, and its last timestamp. It takes the writes that must override a
+    /// value whose timestamp is far in the future. See `append_override`.
     overrides: Option<(Log, Hlc)>,
-    /// The log for copies of events that clients have brought from other servers, and its last timestamp.
+    /// Another extra log, and its last timestamp. It takes copies of the events that clients have
+    /// brought from other servers. See `append_copy`.
     copies: Option<(Log, Hlc)>,
+    /// The outputs that wait for the driver. `broadcast` has a queue of its own.
     out: VecDeque<Output>,
 }
 
@@ -133,36 +167,38 @@ pub struct Node {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Lifecycle {
     Serving,
-    /// Clients are no longer accepted, but the log must still reach the other disks.
+    /// Clients are no longer accepted, but this server's events must still reach the other disks.
     Draining,
     Stopping,
 }
 
 impl Node {
-    /// Starts a new run from the state on disk. `since` gives the server version that each
-    /// feature's data needs. `rng` is the only source of randomness.
+    /// Starts a new run from the state on disk. `feature_versions` gives the server version that
+    /// each feature's data needs. `rng` is the only source of randomness.
     #[doc(hidden)]
     pub fn new(
         config: Config,
         loaded: &LoadedState,
-        since: FeatureVersions,
+        feature_versions: FeatureVersions,
         mut rng: Rng,
         now: Now,
     ) -> Self {
-        let version = ClusterVersion::new(loaded, since);
+        let version = ClusterVersion::new(loaded, feature_versions);
         let mut broadcast = Broadcast::new(&config, loaded, rng.bits(), now);
         let membership = Membership::new(&config.me, loaded, &mut broadcast, now.time);
 
-        // Each clock builds on the one before: the host's clock is corrected for its drift, the cluster time follows the
-        // corrected clock, and timestamps follow the cluster time.
+        // Each clock builds on the one before: the host's clock is corrected for its drift, the
+        // cluster time follows the corrected clock, and timestamps follow the cluster time.
         let max_skew_ms = config.timing.max_skew_ms;
-        let drift = drift::Drift::new(loaded.time.map_or(0, |time| time.offset_ms), now);
+        let saved_offset_ms = loaded.time.map_or(0, |time| time.offset_ms);
+        let drift = drift::Drift::new(saved_offset_ms, now);
         let now = drift.correct(now);
         let time = ClusterTime::new(loaded, broadcast.members.voters().count(), max_skew_ms, now);
         let mut clock = Clock::load(loaded.last_stamps(), max_skew_ms, time.now(now.time));
         clock.allow_drift(timekeeping::allows_drift(&broadcast));
 
-        // `Clock::load` skipped the timestamps beyond the allowed skew. If drift is allowed, the limit is wider now.
+        // `Clock::load` has skipped the timestamps that are more than `max_skew_ms` ahead. If drift
+        // is allowed, the clock accepts a larger lead, so it gets them once more.
         for stamp in loaded.last_stamps() {
             clock.observe(time.now(now.time), stamp);
         }
@@ -182,9 +218,10 @@ impl Node {
             health: Health::new(config.timing.clone(), now),
             links: BTreeMap::new(),
             settling: Settling::default(),
+            // If this server's version is too old, the first output logs that.
             out: version.advice().into_iter().collect(),
             version,
-            cut_off: Vec::new(),
+            closed_links: Vec::new(),
             start,
             availability: Availability::new(now.time),
             catch_up: CatchUp::new(now.time),
@@ -192,8 +229,8 @@ impl Node {
             settings: settings::ClusterSettings::new(&config),
             has_disk_space: true,
             lifecycle: Lifecycle::Serving,
-            drained: Vector::new(),
-            drained_files: BTreeSet::new(),
+            events_to_drain: Vector::new(),
+            files_to_drain: BTreeSet::new(),
             certificate_ends_ms: None,
             recovered_imports: None,
             overrides: None,
@@ -203,23 +240,25 @@ impl Node {
         }
     }
 
-    /// Records and checks the host's clocks. Returns the cluster time.
+    /// Begins a tick by recording and checking the host's clocks. Returns the cluster time.
     #[doc(hidden)]
-    pub fn tick(&mut self, machine: Now) -> Now {
-        self.health.tick(machine);
-        self.drift.tick(machine);
-        self.time.tick(self.drift.correct(machine));
-        self.check_clock(machine);
-        self.time.now(machine.time)
+    pub fn tick(&mut self, host: Now) -> Now {
+        self.health.tick(host);
+        self.drift.tick(host);
+        self.time.tick(self.drift.correct(host));
+        self.check_clock(host);
+        self.time.now(host.time)
     }
 
     /// Ends a tick by sending and writing what has accumulated.
     #[doc(hidden)]
     pub fn flush(&mut self, now: Now) {
+        // Every write also saves the time for the next run. `save_time` itself causes no write.
         let time = self.time.to_save(now.time, self.clock.last());
         self.broadcast.save_time(SavedTime { offset_ms: self.drift.offset_ms(), ..time });
 
-        // Both calls record that a write was requested, so neither may be skipped.
+        // A large change of the date or of the clock's offset is worth a write of its own. Both
+        // `needs_write` calls record that it was requested, so neither may be skipped.
         let is_date_due = self.date.needs_write(time);
         let is_offset_due = self.drift.needs_write();
         if is_date_due || is_offset_due {
@@ -260,7 +299,8 @@ impl Node {
         deadlines.into_iter().flatten().min()
     }
 
-    /// Accepts a new link unless its server is not admitted. Returns whether it was accepted.
+    /// Handles a new link. Returns `true` if it is accepted, and `false` if it is closed because
+    /// [`Self::admits`] refuses the peer.
     #[doc(hidden)]
     pub fn link_up(&mut self, now: Now, link: LinkId, peer: &Peer) -> bool {
         if let Err(error) = self.admits(peer) {
@@ -284,7 +324,7 @@ impl Node {
         true
     }
 
-    /// Removes a link and returns its peer.
+    /// Removes a link and returns its peer, or `None` if the link is gone already.
     #[doc(hidden)]
     pub fn link_down(&mut self, now: Now, link: LinkId) -> Option<Peer> {
         let peer = self.links.remove(&link)?;
@@ -298,27 +338,31 @@ impl Node {
         self.settling.link_down(link);
         self.time.link_down(link);
 
-        // The link may have been needed for a majority of clocks, or startup may have been waiting for it.
+        // The link may have been needed for a majority of clocks, or startup may have been waiting
+        // for it.
         self.judge_clock(now);
         self.check_start(now);
         Some(peer)
     }
 
-    /// Closes a link on this server's own initiative.
+    /// Closes a link on this server's own initiative, for example because the peer has been removed
+    /// from the roster. This is unrelated to a server being *cut off* from the majority.
     fn cut_off(&mut self, now: Now, link: LinkId, reason: String) {
         self.emit(Output::Close(link, reason));
         if let Some(peer) = self.link_down(now, link) {
-            self.cut_off.push((link, peer));
+            self.closed_links.push((link, peer));
         }
     }
 
-    /// The links that this server closed since the last call, with their peers.
+    /// Takes the links that this server has closed on its own initiative since the last call, with
+    /// their peers.
     #[doc(hidden)]
     pub fn take_cut_off(&mut self) -> Vec<(LinkId, Peer)> {
-        std::mem::take(&mut self.cut_off)
+        std::mem::take(&mut self.closed_links)
     }
 
-    /// Records traffic on a link. Returns the peer's name, or `None` if the link is gone.
+    /// Records that a frame has arrived on a link, which shows that the peer is alive. Returns the
+    /// peer's name, or `None` if the link is gone.
     #[doc(hidden)]
     pub fn record_traffic(&mut self, now: Now, link: LinkId) -> Option<ServerName> {
         let server_name = self.links.get(&link)?.slot.clone();
@@ -329,16 +373,20 @@ impl Node {
         Some(server_name)
     }
 
-    /// Handles a frame that is not about users.
+    /// Handles a frame from a peer. The frames about users, such as presence, are for the chat
+    /// layer instead.
     ///
     /// # Errors
     /// The peer's protocol violation. The link must be closed.
     #[doc(hidden)]
     pub fn frame(&mut self, now: Now, link: LinkId, frame: Frame) -> Result<(), String> {
+        // Only an `OffsetPong` says by how much the peer corrects its clock.
+        const NO_OFFSET_MS: i64 = 0;
+
         match frame {
             Frame::Ping(ping) => self.on_ping(now, link, ping),
-            Frame::Pong(pong) => self.on_pong(now, link, pong.into(), 0),
-            Frame::TimePong(answer) => self.on_pong(now, link, answer, 0),
+            Frame::Pong(pong) => self.on_pong(now, link, pong.into(), NO_OFFSET_MS),
+            Frame::TimePong(answer) => self.on_pong(now, link, answer, NO_OFFSET_MS),
             Frame::OffsetPong(answer) => self.on_pong(now, link, answer.time, answer.offset_ms),
             Frame::FileRanges(ranges) => self.on_file_ranges(now.time, link, ranges),
             Frame::KnownFileRanges(ranges) => self.on_known_file_ranges(link, ranges),
@@ -365,8 +413,11 @@ impl Node {
         self.log(Severity::Info, format!("{server_name} is about to stop"));
     }
 
-    /// Passes a frame to the broadcast layer. The cluster version and the clock follow the events in it.
+    /// Passes a frame to the broadcast layer, and advances the clock past the timestamps of the new
+    /// events.
     fn on_broadcast_frame(&mut self, now: Now, link: LinkId, frame: Frame) -> Result<(), String> {
+        // A change may belong to a feature that older servers lack. They are disconnected first, so
+        // that it is not forwarded to them.
         for change in version::changes(&frame) {
             self.use_change(now, change);
         }
@@ -391,13 +442,16 @@ impl Node {
         let batch = self.broadcast.persisted(now, token)?;
         self.roster_persisted(now, &batch);
         self.date.persisted(&batch);
-        if std::mem::take(&mut self.disk_failing) {
+
+        let was_failing = std::mem::take(&mut self.disk_failing);
+        if was_failing {
             self.log(Severity::Info, "the disk accepts writes again".into());
         }
         Some(batch)
     }
 
-    /// Records that disk writes fail until further notice. Returns whether that is new.
+    /// Records that disk writes fail, until the next one succeeds. Returns `true` if the disk was
+    /// working until now.
     #[doc(hidden)]
     pub fn persist_failed(&mut self, reason: &str) -> bool {
         let message =
@@ -408,8 +462,8 @@ impl Node {
         !was_failing
     }
 
-    /// Records whether the disk has space for client writes. If it has none, `space` has the reason for the log. Returns
-    /// whether the disk has just become full.
+    /// Records whether the disk has space for client writes. If it has none, `space` is an error
+    /// with the reason to log. Returns whether the disk has just become full.
     #[doc(hidden)]
     pub fn set_disk_space(&mut self, space: Result<(), String>) -> bool {
         let had_space = std::mem::replace(&mut self.has_disk_space, space.is_ok());
@@ -427,7 +481,8 @@ impl Node {
         }
     }
 
-    /// Stops accepting clients. Returns whether the state changed.
+    /// Starts a drain, so that no more clients are accepted. Returns `false` if the server is
+    /// draining or stopping already.
     #[doc(hidden)]
     pub fn drain(&mut self) -> bool {
         if self.lifecycle != Lifecycle::Serving {
@@ -435,12 +490,12 @@ impl Node {
         }
 
         self.lifecycle = Lifecycle::Draining;
-        self.drained = self.broadcast.held();
+        self.events_to_drain = self.broadcast.held();
         self.start_draining_files();
         true
     }
 
-    /// Accepts clients again. Returns whether the state changed.
+    /// Cancels a drain, so that clients are accepted again. Returns `false` if there is no drain.
     #[doc(hidden)]
     pub fn resume(&mut self) -> bool {
         if self.lifecycle != Lifecycle::Draining {
@@ -448,7 +503,7 @@ impl Node {
         }
 
         self.lifecycle = Lifecycle::Serving;
-        self.drained_files.clear();
+        self.files_to_drain.clear();
         true
     }
 
@@ -467,13 +522,14 @@ impl Node {
         }
     }
 
-    /// What this run must replicate before it stops: what it held when the drain started, and what
-    /// it has written since. Later events of other servers are left to those servers, since under
-    /// load some are always in flight.
+    /// The events that must be replicated before a drain is complete: those that this server held
+    /// when the drain started, and those that it has written since. Later events of other servers
+    /// are left to those servers, since under load some are always in flight.
     #[doc(hidden)]
     pub fn drain_target(&self) -> Vector {
-        let mut target = self.drained.clone();
-        target.raise(self.own_log(), self.broadcast.next_seq() - 1);
+        let mut target = self.events_to_drain.clone();
+        let last_own_seq = self.broadcast.next_seq() - 1;
+        target.raise(self.own_log(), last_own_seq);
         target
     }
 
@@ -489,23 +545,28 @@ impl Node {
         Log::of(self.config.me.origin)
     }
 
-    /// Whether all servers are linked and have announced what they hold.
+    /// Whether no server is [unreachable](Self::unreachable), and every linked peer has announced
+    /// which events it holds.
     #[doc(hidden)]
     pub fn all_peers_announced(&self) -> bool {
         self.broadcast.links_announced() == self.links.len() && self.unreachable().is_empty()
     }
 
-    /// Whether all servers are linked and everything that they claim is durable here, so that there
-    /// is nothing to wait for.
+    /// Whether all servers are linked and the events that they have announced or sent are on this
+    /// disk, so that there is nothing to wait for.
     #[doc(hidden)]
     pub fn is_fully_synced(&self) -> bool {
+        // Two sites without a vote never link with each other, so neither can be sure that it has
+        // the other's events.
         self.all_peers_announced()
             && self.broadcast.has_all_claimed()
             && self.members().others().all(|server| self.members().links_with(&server.name))
     }
 
-    /// What this server can do now. It may still have [withdrawn](Self::reported_state) from serving clients.
+    /// What this server is able to do now. Clients and operators see [`Self::reported_state`]
+    /// instead, which also covers a withdrawal.
     pub fn state(&self) -> ServerState {
+        // The lag is the number of missing events, without the backlog of other sites.
         let is_behind = || self.broadcast.local_lag() > self.config.limits.attach_lag as u64;
         if self.lifecycle != Lifecycle::Serving || self.departure.is_some() {
             ServerState::Stopping
@@ -520,7 +581,8 @@ impl Node {
         }
     }
 
-    /// The other servers that respond, or all others if none does.
+    /// The servers to which this server can send its clients: the other serving members that
+    /// respond, or all of them if none does.
     #[doc(hidden)]
     pub fn other_servers(&self) -> Vec<ServerAddr> {
         let members = self.members();
@@ -536,13 +598,17 @@ impl Node {
         chosen.into_iter().cloned().collect()
     }
 
-    /// Whether the server has a link that is not suspect.
+    /// Whether the named server has a link that has not fallen silent.
     fn has_responsive_link(&self, server_name: &ServerName) -> bool {
         let mut links = self.links.iter().filter(|(_, peer)| peer.slot == *server_name);
-        links.any(|(link, _)| matches!(self.health.link(*link), (LinkState::Up, _)))
+        links.any(|(link, _)| {
+            let (state, _rtt_micros) = self.health.link(*link);
+            matches!(state, LinkState::Up)
+        })
     }
 
-    /// The names of the servers that should be linked and are not, except newcomers, which have no clients.
+    /// The names of the servers that should be linked and are not. Joining servers are left out,
+    /// because they have no clients.
     #[doc(hidden)]
     pub fn unreachable(&self) -> Vec<ServerName> {
         let servers = self.members().stages().filter(|(_, stage)| *stage != Stage::Joining);
@@ -559,7 +625,7 @@ impl Node {
         self.members().is_quorum(|server_name| self.is_reachable(server_name))
     }
 
-    /// Whether the server is this one, or linked.
+    /// Whether the named server is this server, or is linked to it.
     #[doc(hidden)]
     pub fn is_reachable(&self, server_name: &ServerName) -> bool {
         *server_name == self.members().me || self.is_linked(server_name)
@@ -575,11 +641,13 @@ impl Node {
         self.out.push_back(output);
     }
 
+    /// Queues a log message for the operator.
     #[doc(hidden)]
     pub fn log(&mut self, severity: Severity, message: String) {
         self.emit(Output::Log(severity, message));
     }
 
+    /// Queues a frame for a link's control stream, which has priority over events.
     #[doc(hidden)]
     pub fn send_control(&mut self, link: LinkId, frame: Frame) {
         let class = Class::Control;
@@ -593,7 +661,8 @@ impl Node {
         Duration::from_micros(rtt_micros)
     }
 
-    /// Tells the broadcast layer a link's state and round trip, so that it can reconsider its feeds.
+    /// Tells the broadcast layer a link's state and round trip, so that it can reconsider its
+    /// feeds.
     #[doc(hidden)]
     pub fn update_link_health(&mut self, now: Now, link: LinkId) {
         let (state, rtt_micros) = self.health.link(link);
@@ -602,11 +671,11 @@ impl Node {
         self.broadcast.check_feeds(now);
     }
 
-    /// Checks whether a server may link: it is or becomes the holder of its name, and its version
-    /// is new enough. Call this before its connection replaces another one.
+    /// Checks whether a peer may link: no other disk has a better right to its name, and its
+    /// version is new enough. Call this before the peer's connection replaces an existing one.
     ///
     /// # Errors
-    /// The reason, and what its operator should do.
+    /// The reason for the refusal, and what the peer's operator should do.
     pub fn admits(&self, peer: &Peer) -> Result<(), String> {
         if self.members().has_sites() && peer.minor < SITES_FROM {
             return Err(format!(
@@ -615,6 +684,8 @@ impl Node {
             ));
         }
 
+        // The roster says which disk has each name. Without a roster, the name belongs to the disk
+        // with the newest certificate.
         if self.membership.roster().is_some() {
             self.membership.admits(peer)?;
         } else if let Err(generation) = self.broadcast.admits(peer) {
@@ -627,6 +698,7 @@ impl Node {
         self.version.admits(peer)
     }
 
+    /// Panics if an invariant is violated. The driver must have taken all outputs first.
     #[doc(hidden)]
     pub fn assert_invariants(&self) {
         self.broadcast.assert_invariants();

@@ -1,8 +1,11 @@
-//! Logs the progress of a server that is catching up.
+//! Tells the operator, in log messages, how a server that is far behind its peers is catching up.
 //!
-//! It logs at the start, every five seconds and at the end: how many of the events are on disk, and
-//! the rate. This module decides nothing. `Node::state` rejects clients while the server is far
-//! behind, and `broadcast/repair.rs` decides what to request.
+//! The *lag* is the number of events that linked peers hold and this server's disk lacks. When the
+//! lag is large, this module logs that a catch-up has started. It then logs the progress every five
+//! seconds and at the end, for example "catching up: 5000 of 20000 events, 1.5 MB, 0.3 MB/s".
+//!
+//! This module decides nothing. `Node::state` keeps clients away while the server is far behind,
+//! and `broadcast/repair.rs` decides what to request.
 
 use std::time::Duration;
 
@@ -14,9 +17,10 @@ use super::cluster_time::elapsed_ms;
 use crate::io::Severity;
 use crate::store::Batch;
 
-/// A server that lacks at most this many events (or [`crate::config::Limits::attach_lag`], if less)
-/// has caught up. A startup with fewer to fetch is logged only if it takes longer than one period.
-const NEAR_EVENTS: u64 = 1000;
+/// A lag that is not worth reporting, in events. A catch-up ends at this lag, or at
+/// [`crate::config::Limits::attach_lag`] if that is lower. A starting server with a smaller lag
+/// logs no catch-up, unless its startup takes longer than [`REPORT_PERIOD`].
+const SMALL_LAG: u64 = 1000;
 
 /// How often progress is logged.
 const REPORT_PERIOD: Duration = Duration::from_secs(5);
@@ -24,21 +28,25 @@ const REPORT_PERIOD: Duration = Duration::from_secs(5);
 /// How often the lag is checked. A check scans all logs of all links.
 const CHECK_PERIOD: Duration = Duration::from_millis(200);
 
-/// The catch-up state of a server.
+/// The state of the logging about catch-ups.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[doc(hidden)]
 pub struct CatchUp {
+    /// When to check the lag next.
     check_at: Time,
     /// The catch-up that is being logged, if there is one.
     progress: Option<CatchUpProgress>,
 }
 
+/// How far one catch-up has got.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct CatchUpProgress {
-    since: Time,
+    started_at: Time,
+    /// When to log the progress next.
     report_at: Time,
-    /// The number and size of remote events made durable so far.
+    /// How many events were written to disk since `started_at`, apart from this run's own.
     events: u64,
+    /// The total size of those events.
     bytes: u64,
 }
 
@@ -47,11 +55,12 @@ impl CatchUp {
         Self { check_at: now, progress: None }
     }
 
-    /// Counts the events of a batch that became durable, apart from those in this run's `own` log.
+    /// Counts the events of a batch that has reached the disk, except those in `own_log`, which
+    /// this run writes itself.
     #[doc(hidden)]
-    pub fn saved(&mut self, batch: &Batch, own: Log) {
+    pub fn saved(&mut self, batch: &Batch, own_log: Log) {
         let Some(progress) = &mut self.progress else { return };
-        for entry in batch.entries.iter().filter(|entry| entry.log != own) {
+        for entry in batch.entries.iter().filter(|entry| entry.log != own_log) {
             progress.events += 1;
             progress.bytes += entry.event.cost() as u64;
         }
@@ -65,26 +74,29 @@ impl CatchUp {
 }
 
 impl CatchUpProgress {
-    /// Formats the progress: event counts, bytes and throughput.
-    fn so_far(&self, now: Time, lag: u64) -> String {
-        let Self { events, bytes, since, .. } = self;
+    /// Formats the progress for a log message: the events so far and in total, their size, and the
+    /// rate.
+    fn describe(&self, now: Time, lag: u64) -> String {
+        let Self { events, bytes, started_at, .. } = self;
         let total = events.saturating_add(lag);
-        let millis = elapsed_ms(*since, now).max(1);
+        let millis = elapsed_ms(*started_at, now).max(1);
 
         // Bytes per millisecond equal kilobytes per second.
         let kb_per_second = bytes / millis;
-        format!(
-            "{events} of {total} events, {}.{} MB, {}.{} MB/s",
-            bytes / 1_000_000,
-            bytes / 100_000 % 10,
-            kb_per_second / 1000,
-            kb_per_second / 100 % 10
-        )
+        let size = format_megabytes(bytes / 1000);
+        let rate = format_megabytes(kb_per_second);
+        format!("{events} of {total} events, {size} MB, {rate} MB/s")
     }
 }
 
+/// Formats a number of kilobytes as megabytes, rounded down to one decimal: 1590 becomes "1.5".
+fn format_megabytes(kilobytes: u64) -> String {
+    format!("{}.{}", kilobytes / 1000, kilobytes / 100 % 10)
+}
+
 impl Node {
-    /// The missing events that keep this server from accepting clients.
+    /// The lag that can keep this server from accepting clients. Once the server has started and
+    /// joined the cluster, the backlog of other sites no longer counts.
     fn blocking_lag(&self) -> u64 {
         if self.is_starting() || self.is_joining() {
             self.broadcast.lag()
@@ -93,9 +105,10 @@ impl Node {
         }
     }
 
-    /// Logs the progress if that is due.
+    /// Checks the lag, and logs the start, the progress or the end of a catch-up if that is due.
     pub(crate) fn log_catch_up(&mut self, now: Now) {
-        // Check a startup immediately, because earlier events would not be counted.
+        // Events are counted only from the start of a catch-up. So a starting server checks on
+        // every call, in order not to miss the first ones.
         let is_urgent = self.catch_up.progress.is_none() && self.is_starting();
         if now.time < self.catch_up.check_at && !is_urgent {
             return;
@@ -110,19 +123,20 @@ impl Node {
         }
     }
 
-    /// Whether this server is too far behind for clients, or its startup has much to fetch or is taking long.
+    /// Whether this server is too far behind for clients, or its startup has much to fetch or is
+    /// taking long.
     fn is_lag_worth_logging(&self, now: Time, lag: u64) -> bool {
         let is_far_behind = lag > self.config.limits.attach_lag as u64;
         let is_startup_fetching = self.is_starting() && lag > 0;
         let is_taking_long = now.since(self.started) >= REPORT_PERIOD;
-        is_far_behind || (is_startup_fetching && (lag >= NEAR_EVENTS || is_taking_long))
+        is_far_behind || (is_startup_fetching && (lag >= SMALL_LAG || is_taking_long))
     }
 
     /// Logs the start of a catch-up, and begins to count its events.
     fn log_catch_up_start(&mut self, now: Time, lag: u64) {
         let report_at = now + REPORT_PERIOD;
         self.catch_up.progress =
-            Some(CatchUpProgress { since: now, report_at, events: 0, bytes: 0 });
+            Some(CatchUpProgress { started_at: now, report_at, events: 0, bytes: 0 });
 
         let message = format!(
             "catching up: {lag} events behind; clients are sent to other servers meanwhile"
@@ -130,10 +144,11 @@ impl Node {
         self.log(Severity::Info, message);
     }
 
-    /// Ends a catch-up that is complete or can't go on. Otherwise logs its progress, if that is due.
+    /// Logs the end of the catch-up if it is complete, or if no peer is linked any more. Otherwise
+    /// logs its progress, if that is due.
     fn log_catch_up_progress(&mut self, now: Time, lag: u64) {
         let is_startup_fetching = self.is_starting() && lag > 0;
-        let is_near = lag <= NEAR_EVENTS.min(self.config.limits.attach_lag as u64);
+        let is_lag_small = lag <= SMALL_LAG.min(self.config.limits.attach_lag as u64);
         let Some(progress) = &mut self.catch_up.progress else { return };
 
         if self.links.is_empty() {
@@ -142,13 +157,13 @@ impl Node {
                 format!("no server is connected to catch up from; {events} events so far");
             self.catch_up.progress = None;
             self.log(Severity::Info, message);
-        } else if is_near && !is_startup_fetching {
-            let message = format!("caught up: {}", progress.so_far(now, lag));
+        } else if is_lag_small && !is_startup_fetching {
+            let message = format!("caught up: {}", progress.describe(now, lag));
             self.catch_up.progress = None;
             self.log(Severity::Info, message);
         } else if progress.report_at <= now {
             progress.report_at = now + REPORT_PERIOD;
-            let message = format!("catching up: {}", progress.so_far(now, lag));
+            let message = format!("catching up: {}", progress.describe(now, lag));
             self.log(Severity::Info, message);
         }
     }
