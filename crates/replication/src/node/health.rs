@@ -1,11 +1,20 @@
-//! Detects dead links, by pings on the control stream and by hints from the kernel.
+//! Detects dead links to other servers. [`Health`] says when to ping each link and when to close
+//! it. The answers to pings (*pongs*) also give it each link's round trip and the peer's clock.
 //!
-//! Any frame counts as a sign of life. A link that is silent for `suspect_after` is *suspect*, and no longer waited for.
-//! One that is silent for `down_after` is closed. Both timeouts are minimums, and grow with the round trip. Between
-//! sites they are longer, because one end pings only every `SITE_PING_PERIOD`, and the other even less often.
+//! Any frame counts as a sign of life. A link that is silent for `suspect_after` is *suspect*: the
+//! server no longer waits for that peer. A link that is silent for `down_after` is closed. Both
+//! timeouts are minimums. They grow with the link's *response time*, an estimate of how long an
+//! answer may take if no packet is lost.
 //!
-//! The event loop sends the pings, because transport keep-alives prove nothing about the loop. A loop that was itself
-//! stalled must not declare its peers dead, so a gap of over a second between ticks extends all deadlines by that gap.
+//! Links between sites are pinged rarely, so their timeouts are longer. The end that sends the
+//! regular pings calls such a link an *uplink*, and the other end calls it a *downlink*.
+//!
+//! The kernel may give a *hint* that the peer's port is closed. A hint can be forged, so the link
+//! is *probed* first: it is pinged at once, and closed only if it stays silent for a short time.
+//!
+//! The event loop sends the pings, because the transport's keep-alives don't prove that the loop is
+//! running. A loop that was itself *stalled* must not declare its peers dead. So if more than a
+//! second passes between two calls of [`Health::tick`], the timeouts are extended by that gap.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,30 +28,41 @@ use chatty_protocol::wire::frame::Ping;
 use super::cluster_time::elapsed_ms;
 use crate::config::{LinkKind, Timing};
 
-/// A longer gap between two ticks means that the process was stalled.
+/// A longer gap than this between two ticks means that the process was stalled.
 const STALL: Duration = Duration::from_secs(1);
 
-/// By how many response times a ping may be late before its link is suspect.
+/// A link is suspect once it has been silent for a ping period plus this many response times.
 const SUSPECT_AFTER_RESPONSES: u32 = 3;
-/// By how many response times a ping may be late before its link is closed.
+/// A link is closed once it has been silent for a ping period plus this many response times.
 const DOWN_AFTER_RESPONSES: u32 = 12;
 
-/// How often an uplink is pinged. It is short enough to keep a NAT's mapping, which may last only 30 seconds.
+/// How often an uplink is pinged. It is short enough to keep a NAT's mapping, which may last only
+/// 30 seconds.
 #[doc(hidden)]
 pub const SITE_PING_PERIOD: Duration = Duration::from_secs(25);
-/// How often the other end of an uplink pings, which it does only to measure the round trip and to read the clock.
+/// How often a downlink is pinged. These pings only measure the round trip and read the peer's
+/// clock.
 const DOWNLINK_PING_PERIOD: Duration = Duration::from_mins(10);
-/// A ping between sites may be at least this late before the link is suspect.
-const SITE_SUSPECT_AFTER: Duration = Duration::from_secs(5);
-/// A ping between sites may be at least this late before the link is closed.
-const SITE_DOWN_AFTER: Duration = Duration::from_secs(15);
-/// The most that a ping may be late. After that, a new connection is quicker than QUIC's retransmissions.
-const LATE_MAX: Duration = Duration::from_secs(35);
+/// The extra silence that a link between sites is allowed before it is suspect. A pong on such a
+/// link may also take this long before its clock reading is stale.
+const SITE_SUSPECT_MARGIN: Duration = Duration::from_secs(5);
+/// The shortest silence beyond the ping period after which a link between sites is closed.
+const SITE_DOWN_MARGIN_MIN: Duration = Duration::from_secs(15);
+/// The longest silence beyond the ping period that a slow round trip can justify. After that, a new
+/// connection is quicker than QUIC's retransmissions.
+const DOWN_MARGIN_MAX: Duration = Duration::from_secs(35);
 
 /// How long a link may be silent before it is suspect, and before it is closed.
 struct Timeouts {
     suspect_after: Duration,
     down_after: Duration,
+}
+
+/// A peer's clock in Unix milliseconds, and when the pong that carried it arrived.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct PeerClock {
+    ms: u64,
+    received_at: Time,
 }
 
 /// The health of one link.
@@ -51,19 +71,23 @@ struct LinkHealth {
     server_name: ServerName,
     /// When the last frame of any kind arrived.
     heard_at: Time,
-    /// When the last pong arrived. Unlike other frames, it proves that the link works in both directions.
+    /// When the last pong arrived. Unlike other frames, it proves that the link works in both
+    /// directions.
     answered_at: Time,
+    /// When to send the next ping.
     ping_at: Time,
-    /// If the kernel has hinted that the peer is gone, the link is closed at this time unless a frame arrives first.
+    /// If the kernel has hinted that the peer is gone, the link is closed at this time unless a
+    /// frame arrives first.
     probe_until: Option<Time>,
     is_suspect: bool,
     kind: LinkKind,
     round_trip: RoundTrip,
-    /// The peer's clock and when it was read.
-    clock: Option<(u64, Time)>,
+    /// The peer's clock, from the last pong that came quickly enough to be trusted.
+    clock: Option<PeerClock>,
 }
 
 impl LinkHealth {
+    /// How often this end pings. Within a site, a long round trip lengthens the configured period.
     fn ping_period(&self, timing: &Timing) -> Duration {
         match self.kind {
             LinkKind::Local => self.round_trip.ping_period(timing.ping_period),
@@ -75,15 +99,18 @@ impl LinkHealth {
     fn timeouts(&self, timing: &Timing) -> Timeouts {
         let response_time = self.round_trip.response_time();
         let suspect_margin = response_time * SUSPECT_AFTER_RESPONSES;
-        let down_margin = (response_time * DOWN_AFTER_RESPONSES).min(LATE_MAX);
+        let down_margin = (response_time * DOWN_AFTER_RESPONSES).min(DOWN_MARGIN_MAX);
 
+        // Both ends of a link between sites hear from each other once per `SITE_PING_PERIOD`: one
+        // gets the ping, and the other the pong.
         if self.kind != LinkKind::Local {
             return Timeouts {
-                suspect_after: SITE_PING_PERIOD + SITE_SUSPECT_AFTER + suspect_margin,
-                down_after: SITE_PING_PERIOD + down_margin.max(SITE_DOWN_AFTER),
+                suspect_after: SITE_PING_PERIOD + SITE_SUSPECT_MARGIN + suspect_margin,
+                down_after: SITE_PING_PERIOD + down_margin.max(SITE_DOWN_MARGIN_MIN),
             };
         }
 
+        // This is the period that the round trip alone calls for, without the configured minimum.
         let ping_period = self.round_trip.ping_period(Duration::ZERO);
         Timeouts {
             suspect_after: timing.suspect_after.max(ping_period + suspect_margin),
@@ -91,7 +118,7 @@ impl LinkHealth {
         }
     }
 
-    /// When this link next needs attention.
+    /// When this link must next be pinged, or checked for silence.
     fn next_deadline(&self, timing: &Timing, last_tick: Time) -> Time {
         let Timeouts { suspect_after, down_after } = self.timeouts(timing);
         let silence_limit = if self.is_suspect { down_after } else { suspect_after };
@@ -101,7 +128,8 @@ impl LinkHealth {
             deadline = deadline.min(probe_until);
         }
 
-        // The pause between rare pings must not look like a stall.
+        // On an idle server, only pings cause ticks. If they are rare, wake up in between, so that
+        // the pause doesn't look like a stall.
         let are_pings_rare = self.ping_period(timing) > timing.ping_period;
         if are_pings_rare {
             deadline = deadline.min(last_tick + STALL / 2);
@@ -115,6 +143,7 @@ impl LinkHealth {
 pub struct Health {
     timing: Timing,
     links: BTreeMap<LinkId, LinkHealth>,
+    /// When [`Self::tick`] was last called.
     last_tick: Time,
 }
 
@@ -123,7 +152,7 @@ pub struct Health {
 pub enum HealthAction {
     /// Ping the link.
     Ping(LinkId),
-    /// The link has fallen silent.
+    /// The link has just become suspect. Stop waiting for its peer.
     Suspect(LinkId),
     /// The link is dead, and must be closed.
     Close(LinkId),
@@ -156,7 +185,8 @@ impl Health {
         self.links.remove(&link);
     }
 
-    /// Detects stalls of this process. Every call into the core runs this first.
+    /// Detects a stall of this process, and extends the timeouts by its length. The node calls this
+    /// before it handles any input.
     pub fn tick(&mut self, now: Now) {
         let gap = now.time.since(self.last_tick);
         self.last_tick = now.time;
@@ -171,7 +201,8 @@ impl Health {
         }
     }
 
-    /// Records traffic on a link. Returns whether the link was suspect.
+    /// Records that a frame has arrived on a link, which ends any probe or suspicion. Returns
+    /// whether the link was suspect until now.
     pub fn heard(&mut self, now: Now, link: LinkId) -> bool {
         let Some(health) = self.links.get_mut(&link) else { return false };
         health.heard_at = now.time;
@@ -179,20 +210,22 @@ impl Health {
         std::mem::take(&mut health.is_suspect)
     }
 
-    /// Handles a pong and returns whether its clock reading was fresh. A slow pong means that one
-    /// of the two servers stalled, so its reading is stale. The age of the reading in a ping is
-    /// never known.
+    /// Records the round trip and the peer's clock from a pong, which has the same type as a ping.
+    ///
+    /// Returns whether the clock reading is fresh. A slow pong means that one of the two servers
+    /// stalled, so its reading is stale and is ignored. Only pongs are used to read clocks, because
+    /// the receiver of a ping can't tell how long it has travelled.
     pub fn pong(&mut self, now: Now, link: LinkId, pong: Ping) -> bool {
         let Some(health) = self.links.get_mut(&link) else { return false };
 
-        // A round trip of zero would mean that it is unknown.
+        // Use at least one microsecond, because zero stands for an unknown round trip.
         let rtt_micros = now.time.as_micros().saturating_sub(pong.sent_micros).max(1);
         let rtt = Duration::from_micros(rtt_micros);
 
-        let rtt_max = if health.kind == LinkKind::Local { STALL } else { SITE_SUSPECT_AFTER };
+        let rtt_max = if health.kind == LinkKind::Local { STALL } else { SITE_SUSPECT_MARGIN };
         let is_fresh = rtt <= rtt_max;
         if is_fresh {
-            health.clock = Some((pong.clock_ms, now.time));
+            health.clock = Some(PeerClock { ms: pong.clock_ms, received_at: now.time });
         }
 
         health.round_trip.add(rtt);
@@ -200,7 +233,7 @@ impl Health {
         is_fresh
     }
 
-    /// Whether the peer has answered a ping recently.
+    /// Whether the peer has answered a ping within the link's timeout for suspicion.
     pub(crate) fn is_answering(&self, now: Time, link: LinkId) -> bool {
         let Some(health) = self.links.get(&link) else { return false };
         now.since(health.answered_at) < health.timeouts(&self.timing).suspect_after
@@ -224,8 +257,8 @@ impl Health {
         self.links.get(&link).map(|peer| peer.heard_at)
     }
 
-    /// Handles the kernel's hint that nothing listens at the other end. The link is *probed*: it is pinged immediately,
-    /// with a short timeout of at least two round trips. A forged hint costs only this ping.
+    /// Handles the kernel's hint that nothing listens at the other end, by starting a probe. Its
+    /// timeout is at least two round trips. A forged hint costs only one ping.
     pub fn hint(&mut self, now: Now, link: LinkId) {
         if let Some(health) = self.links.get_mut(&link)
             && health.probe_until.is_none()
@@ -240,7 +273,8 @@ impl Health {
         }
     }
 
-    /// The state and round trip (microseconds, 0 if unknown) of a link.
+    /// A link's state, and its smoothed round trip in microseconds (0 if unknown). An unknown link
+    /// is `Down`.
     pub fn link(&self, link: LinkId) -> (LinkState, u64) {
         self.links.get(&link).map_or((LinkState::Down, 0), |health| {
             let state = if health.is_suspect { LinkState::Suspect } else { LinkState::Up };
@@ -248,23 +282,24 @@ impl Health {
         })
     }
 
-    /// The clocks of the linked servers for which `votes` is true, extrapolated to now, in
-    /// milliseconds.
-    pub fn clocks(&self, now: Now, votes: impl Fn(&ServerName) -> bool) -> Vec<u64> {
+    /// The clocks of the linked servers for which `includes` is true, in Unix milliseconds and
+    /// advanced to `now`. Servers whose clock has not been read yet are left out.
+    pub fn clocks(&self, now: Now, includes: impl Fn(&ServerName) -> bool) -> Vec<u64> {
         self.links
             .values()
-            .filter(|health| votes(&health.server_name))
+            .filter(|health| includes(&health.server_name))
             .filter_map(|health| health.clock)
-            .map(|(ms, read_at)| ms.saturating_add(elapsed_ms(read_at, now.time)))
+            .map(|clock| clock.ms.saturating_add(elapsed_ms(clock.received_at, now.time)))
             .collect()
     }
 
-    /// When [`Self::due`] next returns an action.
+    /// When to call [`Self::due`] next, or `None` if there are no links.
     pub fn next_deadline(&self) -> Option<Time> {
         self.links.values().map(|health| health.next_deadline(&self.timing, self.last_tick)).min()
     }
 
-    /// The actions that are due now.
+    /// Returns the actions that are due now, and records them as done. The caller must execute
+    /// them.
     pub fn due(&mut self, now: Now) -> Vec<HealthAction> {
         let mut actions = Vec::new();
         for (link, health) in &mut self.links {
@@ -275,7 +310,8 @@ impl Health {
             if silence >= down_after || has_probe_failed {
                 actions.push(HealthAction::Close(*link));
                 health.probe_until = None;
-                // The link stays here until the driver reports it as down, and must not be closed again meanwhile.
+                // The link stays in `links` until `link_down` is called. Reset its silence, so that
+                // it is not closed again meanwhile.
                 health.heard_at = now.time;
                 continue;
             }
@@ -304,6 +340,7 @@ mod tests {
         Now { time: Time::from_micros(ms * 1000), wall_ms: ms }
     }
 
+    /// A detector with one local link, whose first ping was sent at time 0 and is unanswered.
     fn linked() -> Health {
         let mut health = Health::new(Timing::default(), ms(0));
         let Ok(server_name) = ServerName::new("s2") else { unreachable!() };
@@ -319,14 +356,18 @@ mod tests {
         health
     }
 
-    /// Ticks every 100 ms, as a healthy event loop does.
+    /// Ticks every 100 ms, as a healthy event loop does. Returns the actions other than pings, each
+    /// with its time in milliseconds.
     fn run_ticks(health: &mut Health, from: u64, to: u64) -> Vec<(u64, HealthAction)> {
         let mut seen = Vec::new();
-        for t in (from..=to).step_by(100) {
-            health.tick(ms(t));
-            let actions = health.due(ms(t));
+        for time_ms in (from..=to).step_by(100) {
+            health.tick(ms(time_ms));
+            let actions = health.due(ms(time_ms));
             seen.extend(
-                actions.into_iter().filter(|c| *c != HealthAction::Ping(LINK)).map(|c| (t, c)),
+                actions
+                    .into_iter()
+                    .filter(|action| *action != HealthAction::Ping(LINK))
+                    .map(|action| (time_ms, action)),
             );
         }
         seen
@@ -373,7 +414,7 @@ mod tests {
         health.hint(ms(100), LINK);
         let seen = run_ticks(&mut health, 100, 2100);
         assert_eq!(seen.last(), Some(&(2100, HealthAction::Close(LINK))));
-        assert_eq!(seen.len(), 2, "suspected before: {seen:?}");
+        assert_eq!(seen.len(), 2, "the link is suspected before it is closed: {seen:?}");
     }
 
     #[test]
@@ -385,16 +426,16 @@ mod tests {
         assert_eq!(health.due(ms(500)), [HealthAction::Ping(LINK)]);
         assert_eq!(health.next_deadline(), at(1000));
         health.due(ms(1900));
-        assert_eq!(health.next_deadline(), at(2000), "when it falls silent");
+        assert_eq!(health.next_deadline(), at(2000), "the link becomes suspect then");
         assert_eq!(health.due(ms(2000)), [HealthAction::Suspect(LINK)]);
         assert_eq!(health.link(LINK), (LinkState::Suspect, 0));
         assert_eq!(health.next_deadline(), at(2400));
         health.due(ms(4900));
-        assert_eq!(health.next_deadline(), at(5000), "when it is given up");
+        assert_eq!(health.next_deadline(), at(5000), "the link is closed then");
         health.hint(ms(4950), LINK);
         assert_eq!(health.next_deadline(), at(4950));
         assert_eq!(health.due(ms(4950)), [HealthAction::Ping(LINK)]);
-        assert!(health.heard(ms(4960), LINK), "it was suspected");
+        assert!(health.heard(ms(4960), LINK), "the link was suspect");
         assert!(!health.heard(ms(4960), LINK));
         assert_eq!(health.link(LINK), (LinkState::Up, 0));
         health.link_down(LINK);
@@ -411,7 +452,7 @@ mod tests {
         assert_eq!(health.next_deadline(), Some(ms(350).time), "a second hint changes nothing");
         assert_eq!(health.due(ms(349)), []);
         assert_eq!(health.due(ms(350)), [HealthAction::Close(LINK)]);
-        assert_eq!(health.next_deadline(), Some(ms(600).time), "said once");
+        assert_eq!(health.next_deadline(), Some(ms(600).time), "only the next ping is due");
     }
 
     #[test]
@@ -421,16 +462,20 @@ mod tests {
             health.pong(ms(now), LINK, Ping { sent_micros: sent * 1000, clock_ms: 0 });
             health.link(LINK).1
         };
-        assert_eq!(rtt(80, 0), 80_000, "the first as it is");
-        assert_eq!(rtt(200, 200), 70_000, "then an eighth of each: 0 counts as a microsecond");
+        assert_eq!(rtt(80, 0), 80_000, "the first round trip is taken unchanged");
+        assert_eq!(
+            rtt(200, 200),
+            70_000,
+            "later ones weigh an eighth, and 0 counts as a microsecond"
+        );
         assert_eq!(rtt(900, 100), 161_250);
-        assert_eq!(rtt(900, 2000), 141_093, "a clock that went back");
+        assert_eq!(rtt(900, 2000), 141_093, "a negative round trip counts as a microsecond");
     }
 
     #[test]
     fn peer_clocks_are_extrapolated() {
         let mut health = linked();
-        assert_eq!(health.clocks(ms(0), |_| true), [] as [u64; 0], "never told");
+        assert_eq!(health.clocks(ms(0), |_| true), [] as [u64; 0], "no pong has arrived yet");
         health.pong(ms(100), LINK, Ping { sent_micros: 0, clock_ms: 5000 });
         assert_eq!(health.clocks(ms(350), |_| true), [5250]);
         assert_eq!(
@@ -440,20 +485,20 @@ mod tests {
         health.pong(ms(400), LINK, Ping { sent_micros: 0, clock_ms: 6000 });
         assert_eq!(health.clocks(ms(400), |_| true), [6000]);
         health.pong(ms(1001), LINK, Ping { sent_micros: 0, clock_ms: 6000 });
-        assert_eq!(health.clocks(ms(1001), |_| true), [6601], "it was too long under way");
+        assert_eq!(health.clocks(ms(1001), |_| true), [6601], "a slow pong's clock is ignored");
     }
 
     #[test]
     fn a_gap_of_a_second_between_ticks_is_not_a_stall() {
         let mut health = linked();
-        for t in [1000, 2000] {
-            health.tick(ms(t));
+        for time_ms in [1000, 2000] {
+            health.tick(ms(time_ms));
         }
         assert!(health.due(ms(2000)).contains(&HealthAction::Suspect(LINK)));
         let mut health = near();
         health.hint(ms(0), LINK);
         health.tick(ms(1001));
-        assert_eq!(health.due(ms(1001)), [HealthAction::Ping(LINK)], "a probe waits as well");
+        assert_eq!(health.due(ms(1001)), [HealthAction::Ping(LINK)], "a stall extends a probe");
         assert_eq!(run_ticks(&mut health, 1100, 1300), [(1300, HealthAction::Close(LINK))]);
     }
 

@@ -1,18 +1,23 @@
-//! A measurement's history over the last minute.
+//! [`LastMinute`] remembers the highest value that a measurement had in each second of the last
+//! minute.
+//!
+//! `availability.rs` uses it to tell a lasting or repeated fault from a brief one. The values are
+//! delays, or booleans such as "the peer is silent". Since `false < true`, a second counts as
+//! `true` if any measurement in it was.
 
 use std::collections::VecDeque;
 
 use chatty_protocol::types::time::Time;
 
-const SECONDS: usize = 60;
+const HISTORY_SECONDS: usize = 60;
 const MICROS_PER_SECOND: u64 = 1_000_000;
 
-/// The highest value of each of the last 60 seconds.
+/// The highest value in each of the 60 seconds up to the last measurement.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct LastMinute<T> {
-    /// The newest second comes first.
+    /// The highest value in each second, with the newest second first.
     peaks: VecDeque<T>,
-    /// The second of the last measurement, and its value.
+    /// The last measurement: its second on the monotonic clock, and its value.
     last: Option<(u64, T)>,
 }
 
@@ -23,34 +28,38 @@ impl<T: Copy + Ord + Default> LastMinute<T> {
         let previous = self.last.replace((second, value));
 
         match previous {
+            // The measurement is in the same second as the previous one.
             Some((previous_second, _)) if previous_second >= second => {
                 if let Some(peak) = self.peaks.front_mut() {
                     *peak = value.max(*peak);
                 }
             }
             Some((previous_second, previous_value)) => {
-                for _ in (previous_second + 1..second).take(SECONDS) {
+                let skipped_seconds = previous_second + 1..second;
+                for _ in skipped_seconds.take(HISTORY_SECONDS) {
                     self.peaks.push_front(previous_value);
                 }
                 self.peaks.push_front(value);
             }
             None => self.peaks.push_front(value),
         }
-        self.peaks.truncate(SECONDS);
+        self.peaks.truncate(HISTORY_SECONDS);
     }
 
-    /// The highest value of the last `seconds`.
+    /// The highest value in the newest `seconds` seconds, or the default value if nothing was
+    /// recorded.
     pub(super) fn peak(&self, seconds: usize) -> T {
         self.peaks.iter().take(seconds).copied().max().unwrap_or_default()
     }
 
-    /// The number of seconds in which the value reached `limit`.
-    pub(super) fn seconds_at(&self, limit: T) -> usize {
+    /// The number of seconds in which the value was at least `limit`.
+    pub(super) fn seconds_reaching(&self, limit: T) -> usize {
         self.peaks.iter().filter(|peak| **peak >= limit).count()
     }
 
-    /// The number of separate periods in which the value reached `limit`.
-    pub(super) fn periods_at(&self, limit: T) -> usize {
+    /// The number of unbroken runs of seconds in which the value was at least `limit`. For example,
+    /// the peaks 5, 6, 0, 7 have two periods that reach 5.
+    pub(super) fn periods_reaching(&self, limit: T) -> usize {
         let mut periods = 0;
         let mut was_at_limit = false;
         for peak in &self.peaks {
@@ -75,8 +84,8 @@ mod tests {
             history.record(Time::from_micros(ms * 1000), value);
         }
         assert_eq!([1, 2, 60].map(|seconds| history.peak(seconds)), [0, 7, 7]);
-        assert_eq!(history.seconds_at(5), 4, "a value lasts until the next measurement");
-        assert_eq!(history.periods_at(5), 2);
+        assert_eq!(history.seconds_reaching(5), 4, "a value lasts until the next measurement");
+        assert_eq!(history.periods_reaching(5), 2);
 
         history.record(Time::from_micros(65_000_000), 0);
         assert_eq!(history.peak(60), 0);
