@@ -1,20 +1,26 @@
-//! The hybrid logical clock (Kulkarni et al., 2014), and fencing of a server whose clock is wrong.
+//! [`Clock`] issues the timestamps of this server's events, and decides whether the server must be
+//! *fenced* because its clock is wrong. `timekeeping.rs` supplies the readings of the other
+//! servers' clocks.
 //!
-//! The clock *follows* a timestamp by issuing only later ones from then on. Replicas never reject an event for its
-//! timestamp, since that would make them diverge. A timestamp that is more than the allowed skew ahead is stored, but
-//! not followed.
+//! **Timestamps.** This is a hybrid logical clock (Kulkarni et al., 2014). A new timestamp is the
+//! wall-clock time, unless the clock has issued or followed a later one. To *follow* a timestamp
+//! means to issue only later ones from then on. A timestamp that is too far ahead is not followed.
+//! Its event is still stored, because servers that rejected it would diverge.
 //!
-//! The server with the wrong clock is *fenced* instead (CockroachDB's rule): it rejects client writes, but keeps
-//! replicating and serving reads. Each server takes the lower median of its own clock and those of its linked voters. It
-//! fences itself if its wall clock or its timestamps differ from that median by more than half the allowed skew.
+//! **Fencing.** A fenced server rejects client writes, but keeps replicating and serving reads.
+//! Each server takes the lower median of its own clock and those of the linked voters. It fences
+//! itself if its wall clock or its timestamps are too far from that median.
 //!
-//! Once all servers correct their clocks (`drift.rs`), the limits for following and for fencing are both [`HORIZON_MS`].
+//! What is "too far" depends on whether all servers correct the drift of their clocks (`drift.rs`).
+//! If they do, both limits are [`HORIZON_MS`]. Otherwise a timestamp may be `max_skew_ms` ahead,
+//! and a clock may be half of that from the median.
 //!
-//! A server that cannot reach a majority has only two checks. Its clock must be within its certificate's validity
-//! period, and not far beyond the last date that a majority agreed on. Otherwise it rejects writes until a majority
-//! confirms the clock.
+//! A server that cannot reach a majority keeps the last verdict, and has only two other checks. Its
+//! clock must be within its certificate's validity period, and not far beyond the last date that a
+//! majority agreed on (`date.rs`). Otherwise it is fenced until a majority confirms the clock.
 //!
-//! While the wall clock is behind a time that is known to have passed, `cluster_time.rs` replaces it.
+//! The *wall clock* in this file is the caller's `now.wall_ms`. That is normally the cluster time
+//! (`cluster_time.rs`), not the host's raw clock.
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::time::{Hlc, Now, Time};
@@ -36,11 +42,12 @@ pub enum Fence {
     Jumped,
 }
 
-/// A wall clock that moves by more than this relative to the monotonic clock was stepped. A slewed
-/// clock moves less between two checks.
+/// A wall clock was *stepped*, that is, set to another time, if it has moved by more than this
+/// relative to the monotonic clock. A gradual adjustment moves it less between two checks.
 pub(super) const STEP_MS: u64 = 100;
 
-/// How far a clock may have drifted, and so how far ahead a timestamp is followed: 100 ppm for 200 days.
+/// The largest error of a clock that drift can explain: 30 minutes, which is about 200 days at 100
+/// parts per million.
 pub const HORIZON_MS: u64 = 30 * 60_000;
 
 /// A certificate's validity period, in Unix milliseconds.
@@ -56,27 +63,44 @@ impl Validity {
     }
 }
 
-/// A server's clock.
+/// A time in Unix milliseconds, and the monotonic time at which it was taken.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Reading {
+    ms: u64,
+    taken_at: Time,
+}
+
+impl Reading {
+    /// The reading, advanced to `now` by the monotonic clock.
+    fn advanced_to(self, now: Time) -> u64 {
+        self.ms.saturating_add(elapsed_ms(self.taken_at, now))
+    }
+}
+
+/// A server's hybrid logical clock, and the results of the checks that can fence the server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Clock {
     /// The newest timestamp that was issued or followed.
     last: Hlc,
+    /// How far the servers' clocks may differ if they are not corrected.
     max_skew_ms: u64,
-    /// The last median of a majority, and when it was taken.
-    median: Option<(u64, Time)>,
-    /// The verdict of the last comparison with a majority: whether this clock was too far from their median.
+    /// The median of the clocks at the last comparison with a majority.
+    median: Option<Reading>,
+    /// The verdict of the last comparison with a majority: whether this clock was too far from
+    /// their median.
     is_skewed: bool,
-    /// Whether all servers correct their clocks.
+    /// Whether all servers correct the drift of their clocks, so that the limits are
+    /// [`HORIZON_MS`].
     allows_drift: bool,
-    /// Whether the verdict comes from a majority that is currently linked.
+    /// Whether a majority was linked at the last call of [`Self::judge`].
     is_judged_by_majority: bool,
     certificate: Option<Validity>,
     /// Whether this clock is outside the certificate's validity period.
     is_outside_certificate: bool,
     /// Whether the date has jumped far ahead, and needs a majority to confirm it.
     has_date_jumped: bool,
-    /// The last wall-clock reading, and when it was taken.
-    last_reading: Option<(u64, Time)>,
+    /// The wall clock at the last call of [`Self::check`].
+    last_checked_wall: Option<Reading>,
 }
 
 impl Clock {
@@ -93,17 +117,19 @@ impl Clock {
             certificate: None,
             is_outside_certificate: false,
             has_date_jumped: false,
-            last_reading: None,
+            last_checked_wall: None,
         }
     }
 
-    /// Creates a clock from the timestamps on a disk.
+    /// Creates a clock that continues after the timestamps on a disk. Those that are more than
+    /// `max_skew_ms` ahead of `now` are ignored.
     pub fn load(stamps: impl Iterator<Item = Hlc>, max_skew_ms: u64, now: Now) -> Self {
-        let horizon = now.wall_ms.saturating_add(max_skew_ms);
-        let last = stamps.filter(|stamp| stamp.ms() <= horizon).max().unwrap_or_default();
+        let limit_ms = now.wall_ms.saturating_add(max_skew_ms);
+        let last = stamps.filter(|stamp| stamp.ms() <= limit_ms).max().unwrap_or_default();
         Self::new(last, max_skew_ms)
     }
 
+    /// Sets whether all servers correct the drift of their clocks.
     pub(super) const fn allow_drift(&mut self, allows: bool) {
         self.allows_drift = allows;
     }
@@ -112,14 +138,14 @@ impl Clock {
         self.allows_drift
     }
 
-    /// How far ahead a timestamp is followed.
+    /// How far ahead a timestamp may be and still be followed.
     #[doc(hidden)]
     pub fn lead_max_ms(&self) -> u64 {
         if self.allows_drift && !bug!(HorizonIgnored) { HORIZON_MS } else { self.max_skew_ms }
     }
 
-    /// The reading that servers compare with each other. It is the wall clock, unless the last timestamp is further ahead
-    /// than drift can explain.
+    /// The time that this server reports to its peers for comparison. It is the wall clock, unless
+    /// the last timestamp is further ahead than drift can explain. Then it is that timestamp.
     pub fn reading_ms(&self, now: Now) -> u64 {
         let explicable_lead_ms = if self.allows_drift { HORIZON_MS + self.max_skew_ms } else { 0 };
         if self.last.ms() > now.wall_ms.saturating_add(explicable_lead_ms) {
@@ -129,14 +155,13 @@ impl Clock {
         }
     }
 
-    /// The median, extrapolated to now.
+    /// The last median, advanced to `now`, or `None` if no majority has been linked yet.
     fn median_ms(&self, now: Now) -> Option<u64> {
-        let (ms, taken_at) = self.median?;
-        Some(ms.saturating_add(elapsed_ms(taken_at, now.time)))
+        self.median.map(|median| median.advanced_to(now.time))
     }
 
-    /// The time reported to clients and used to validate message ids. It is the median if this
-    /// clock is fenced.
+    /// The time that is reported to clients and used to validate message IDs. It is
+    /// [`Self::reading_ms`], but a fenced server uses the median if it knows one.
     pub fn client_time_ms(&self, now: Now) -> u64 {
         match self.median_ms(now) {
             Some(median) if self.is_fenced() => median,
@@ -145,19 +170,20 @@ impl Clock {
     }
 
     /// The latest time that a timestamp may have and still be followed.
-    fn horizon_ms(&self, now: Now) -> u64 {
+    fn latest_followed_ms(&self, now: Now) -> u64 {
         let latest_ms = now.wall_ms.max(self.median_ms(now).unwrap_or(0));
         latest_ms.saturating_add(self.lead_max_ms())
     }
 
-    /// Whether a timestamp is near enough to be followed, so that an own event can be ordered after
-    /// it.
+    /// Whether a timestamp is not too far ahead to be followed. Only then can this server order an
+    /// event after it.
     pub fn is_within_skew(&self, now: Now, stamp: Hlc) -> bool {
-        stamp.ms() <= self.horizon_ms(now)
+        stamp.ms() <= self.latest_followed_ms(now)
     }
 
-    /// Returns a timestamp later than everything that this server has followed. It is also later than `seen`, the newest
-    /// timestamp that the writer has seen, unless that is too far ahead.
+    /// Issues a timestamp that is later than all that this clock has issued or followed. It is also
+    /// later than `seen`, the newest timestamp that the event's author has seen, unless that is too
+    /// far ahead.
     pub fn stamp(&mut self, now: Now, seen: Hlc) -> Hlc {
         let mut stamp = Hlc::at_ms(now.wall_ms).max(self.last.next());
         if self.is_within_skew(now, seen) {
@@ -177,8 +203,9 @@ impl Clock {
         }
     }
 
-    /// Discards timestamps that are too far ahead of `ms`. Timestamps increase within a log, so
-    /// this is allowed only before the first one of a run.
+    /// Sets the last timestamp back to `ms`, a time that a majority has confirmed, if it is too far
+    /// ahead of that. Timestamps must increase within a log, so this is allowed only before the
+    /// run's first event.
     pub fn rewind(&mut self, ms: u64) {
         if self.last.ms() > ms.saturating_add(self.lead_max_ms()) {
             self.last = Hlc::at_ms(ms);
@@ -190,8 +217,9 @@ impl Clock {
         self.last
     }
 
-    /// Compares this clock with those of the linked voters (`others`, in milliseconds), out of
-    /// `voters` in total. Without a majority the last verdict stands.
+    /// Compares this clock with the median, and records whether it is too far off. `others` has the
+    /// clocks of the other linked voters in Unix milliseconds, and `voters` is the number of all
+    /// voters. Without a majority of clocks, the last verdict stands.
     pub fn judge(&mut self, now: Now, others: &[u64], voters: usize) {
         let own_ms = self.reading_ms(now);
         let mut clocks = others.to_vec();
@@ -204,11 +232,13 @@ impl Clock {
         }
 
         clocks.sort_unstable();
-        let Some(median) = clocks.get((clocks.len() - 1) / 2).copied() else { return };
-        self.median = Some((median, now.time));
+        let lower_middle = (clocks.len() - 1) / 2;
+        let Some(median) = clocks.get(lower_middle).copied() else { return };
+        self.median = Some(Reading { ms: median, taken_at: now.time });
 
-        // The wall clock may be behind while the timestamps, which follow other servers, are right.
-        // Or the timestamps may still be ahead after the wall clock was corrected.
+        // Both the wall clock and the reading are checked. The wall clock may be behind while the
+        // timestamps, which follow other servers, are right. Or the timestamps may still be ahead
+        // after the wall clock was corrected.
         let limit_ms = if self.allows_drift { HORIZON_MS } else { self.max_skew_ms / 2 };
         let is_off = |ms: u64| ms.abs_diff(median) > limit_ms;
         self.is_skewed = is_off(now.wall_ms) || is_off(own_ms);
@@ -224,19 +254,23 @@ impl Clock {
         self.has_date_jumped = jumped;
     }
 
-    /// Compares the clock with the certificate, and returns whether it was stepped since the last
-    /// check. If so, it must be compared with the other clocks again before it issues a timestamp.
+    /// Runs the checks that need no peers. It records whether the wall clock is outside the
+    /// certificate's validity period.
+    ///
+    /// Returns `true` if the wall clock was stepped since the last call. The caller must then call
+    /// [`Self::judge`] again before the clock issues a timestamp.
     pub fn check(&mut self, now: Now) -> bool {
         let is_outside = self.certificate.is_some_and(|validity| validity.excludes(now.wall_ms));
         self.is_outside_certificate = is_outside && !bug!(CertificateIgnored);
 
-        let previous = self.last_reading.replace((now.wall_ms, now.time));
-        let Some((previous_ms, taken_at)) = previous else { return false };
-        let expected_ms = previous_ms.saturating_add(elapsed_ms(taken_at, now.time));
+        let wall = Reading { ms: now.wall_ms, taken_at: now.time };
+        let previous = self.last_checked_wall.replace(wall);
+        let Some(previous) = previous else { return false };
+        let expected_ms = previous.advanced_to(now.time);
         expected_ms.abs_diff(now.wall_ms) > STEP_MS
     }
 
-    /// Whether writes are accepted.
+    /// Whether the clock allows writes, and if not, why.
     pub const fn fence(&self) -> Fence {
         if self.is_skewed {
             Fence::Skewed
@@ -249,7 +283,7 @@ impl Clock {
         }
     }
 
-    /// Whether client writes are to be refused.
+    /// Whether client writes must be rejected because of the clock.
     pub const fn is_fenced(&self) -> bool {
         !matches!(self.fence(), Fence::Open)
     }
@@ -259,6 +293,7 @@ impl Clock {
 mod tests {
     use super::*;
 
+    /// A wall-clock time, with the monotonic clock at 0.
     const fn at(wall_ms: u64) -> Now {
         Now { time: Time::from_micros(0), wall_ms }
     }
@@ -297,14 +332,14 @@ mod tests {
 
     #[test]
     fn fencing_needs_a_majority() {
-        let is_judged = |others: &[u64], voters| {
+        let is_fenced_by = |others: &[u64], voters| {
             let mut wrong = Clock::new(Hlc::default(), 2000);
             wrong.judge(at(3_700_000), others, voters);
             wrong.fence() == Fence::Skewed
         };
-        assert!(is_judged(&[100_000, 100_100], 5));
-        assert!(!is_judged(&[100_000, 100_100], 6));
-        assert!(is_judged(&[100_000, 100_100, 100_200], 7));
+        assert!(is_fenced_by(&[100_000, 100_100], 5));
+        assert!(!is_fenced_by(&[100_000, 100_100], 6));
+        assert!(is_fenced_by(&[100_000, 100_100, 100_200], 7));
     }
 
     #[test]
@@ -317,7 +352,7 @@ mod tests {
         wrong.judge(at(3_700_000), &[100_000, 100_100], 3);
         assert_eq!(wrong.fence(), Fence::Skewed);
         wrong.judge(now, &[100_000, 100_100], 3);
-        assert_eq!(wrong.fence(), Fence::Open, "its clock was corrected");
+        assert_eq!(wrong.fence(), Fence::Open, "the wrong clock was corrected");
     }
 
     #[test]
@@ -333,7 +368,7 @@ mod tests {
         clock.judge(behind, &others, 3);
         assert_eq!(clock.fence(), Fence::Skewed);
         clock.judge(at(100_100), &others, 3);
-        assert_eq!(clock.fence(), Fence::Open, "corrected");
+        assert_eq!(clock.fence(), Fence::Open, "the wall clock was corrected");
     }
 
     #[test]
@@ -367,12 +402,12 @@ mod tests {
             assert_eq!(clock.fence(), fence, "{wall_ms}");
         }
         clock.judge(at(100_001), &[100_001], 3);
-        assert_eq!(clock.fence(), Fence::Open, "the certificate ended, and the clock is right");
+        assert_eq!(clock.fence(), Fence::Open, "a majority confirms the clock despite the expiry");
         clock.judge(at(100_001), &[], 3);
-        assert_eq!(clock.fence(), Fence::Unverified, "alone again");
+        assert_eq!(clock.fence(), Fence::Unverified, "the majority is gone again");
         clock.certified(50_000, 200_000);
         clock.check(at(100_001));
-        assert_eq!(clock.fence(), Fence::Open, "renewed");
+        assert_eq!(clock.fence(), Fence::Open, "the certificate was renewed");
     }
 
     #[test]
@@ -382,7 +417,7 @@ mod tests {
             Clock::load(stamps, 2000, at(1000)).last().ms()
         };
         assert_eq!(start(&[5, 900, 7]), 900);
-        assert_eq!(start(&[5, 3000]), 3000, "as far as clocks may differ");
+        assert_eq!(start(&[5, 3000]), 3000, "a lead of exactly the maximum skew is accepted");
         assert_eq!(start(&[5, 3001]), 5);
         assert_eq!(start(&[]), 0);
     }
@@ -396,10 +431,10 @@ mod tests {
         clock.observe(at(1000), Hlc::at_ms(3001));
         assert_eq!(clock.last(), Hlc::at_ms(3000));
         assert!(!clock.is_within_skew(at(1000), Hlc::at_ms(3001)));
-        assert_eq!(clock.reading_ms(at(1000)), 3000, "the stamps are ahead of the wall");
+        assert_eq!(clock.reading_ms(at(1000)), 3000, "the last timestamp is the later time");
         assert_eq!(clock.reading_ms(at(4000)), 4000);
         clock.observe(at(1000), Hlc::at_ms(2000));
-        assert_eq!(clock.last(), Hlc::at_ms(3000), "an older stamp takes nothing back");
+        assert_eq!(clock.last(), Hlc::at_ms(3000), "an older timestamp doesn't set it back");
     }
 
     #[test]
@@ -435,9 +470,9 @@ mod tests {
         assert_eq!(
             clock.client_time_ms(moment(0, 10_000)),
             10_000,
-            "one that is right tells its own"
+            "a clock that is not fenced reports its own time"
         );
-        // A timestamp is compared with the later of the two.
+        // A timestamp is compared with the later of the wall clock and the median.
         clock.judge(moment(0, 5000), &[10_000, 10_000], 3);
         assert!(clock.is_within_skew(moment(0, 5000), Hlc::at_ms(12_000)));
         assert!(!clock.is_within_skew(moment(0, 5000), Hlc::at_ms(12_001)));
@@ -447,10 +482,10 @@ mod tests {
     fn step_is_detected_and_slew_is_not() {
         let moment = |ms: u64, wall_ms| Now { time: Time::from_micros(ms * 1000), wall_ms };
         let mut clock = Clock::new(Hlc::default(), 2000);
-        assert!(!clock.check(moment(0, 1000)), "nothing to compare with");
+        assert!(!clock.check(moment(0, 1000)), "the first check has no earlier reading");
         assert!(!clock.check(moment(500, 1600)));
         assert!(clock.check(moment(1000, 2201)));
         assert!(!clock.check(moment(1500, 2601)));
-        assert!(clock.check(moment(2000, 3000)), "back");
+        assert!(clock.check(moment(2000, 3000)), "a step backwards counts too");
     }
 }

@@ -1,9 +1,16 @@
-//! Protection against a date that has jumped far ahead. `cluster_time.rs` detects the jump.
+//! Protects the cluster from a server whose date has jumped far ahead. Such a server would put the
+//! wrong date on messages, and erase all that seem to have expired.
 //!
-//! A date is *vouched for* when a majority agrees on it, the operator confirms it, or a sole voter reaches it without a
-//! jump. After a jump, a server that has peers rejects writes until a majority confirms its clock. A sole voter keeps
-//! serving, but erases nothing until the operator confirms the date. See
-//! `docs/internals/decisions/0010-clock-check-when-isolated.md`.
+//! A date is *vouched for* when a majority agrees on it, or the operator confirms it. The cluster's
+//! only voter (a *sole voter*) has no majority to ask, so it vouches for each date that it reaches
+//! without a jump. The last vouched date is saved on disk. The date has *jumped*, and is
+//! *unconfirmed*, if it is more than 30 days beyond that.
+//!
+//! `cluster_time.rs` detects the jump, and this file reacts to it. No messages expire while the
+//! date is unconfirmed. A sole voter keeps serving, and any other server rejects writes until a
+//! majority confirms its clock. In both cases the operator can run `chatty-server confirm-date`.
+//!
+//! `docs/internals/decisions/0010-clock-check-when-isolated.md` gives the reasons.
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::time::Time;
@@ -12,17 +19,18 @@ use super::Node;
 use crate::io::Severity;
 use crate::store::{Batch, LoadedState, SavedTime};
 
-/// A vouched date that has advanced by more than this is written even if nothing else is.
+/// Every write saves the vouched date. If the date has advanced by more than this (one day) without
+/// a write, it gets a write of its own.
 const SAVE_AFTER_MS: u64 = 86_400_000;
 
 /// What has been stored and logged about the date.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct DateGuard {
-    /// The last vouched date on disk, or 0.
+    /// The last vouched date on disk, in Unix milliseconds, or 0 if there is none.
     saved_ms: u64,
-    /// The last vouched date that is on disk or for which a write was requested, or 0.
+    /// Like `saved_ms`, but it includes a date whose write was requested and is not complete yet.
     requested_ms: u64,
-    /// Whether the log last said that retention is suspended.
+    /// Whether the operator was warned that no messages expire, and that is still the case.
     logged_suspension: bool,
 }
 
@@ -32,7 +40,8 @@ impl DateGuard {
         Self { saved_ms, requested_ms: saved_ms, logged_suspension: false }
     }
 
-    /// Whether the vouched date has advanced enough to need a write of its own. If so, that write counts as requested.
+    /// Returns whether the vouched date in `time` has advanced enough to need a write of its own.
+    /// If so, this records the write as requested, and the caller must start it.
     pub(super) fn needs_write(&mut self, time: SavedTime) -> bool {
         let is_due = self.requested_ms > 0
             && time.vouched_ms() > self.requested_ms.saturating_add(SAVE_AFTER_MS);
@@ -42,6 +51,7 @@ impl DateGuard {
         is_due
     }
 
+    /// Records the vouched date in a batch that has reached the disk.
     pub(super) fn persisted(&mut self, batch: &Batch) {
         if let Some(time) = batch.time {
             self.saved_ms = time.vouched_ms();
@@ -60,23 +70,25 @@ pub enum DateConfirmation {
     /// Refused: the host's clock is behind the cluster time, so the operator sees another date than
     /// the one in use.
     ClockBehind,
-    /// Refused: a majority of the servers has another time.
+    /// Refused: this server's clock is too far from those of a majority of the voters.
     Outvoted,
 }
 
 impl Node {
-    /// Whether no other server's clock counts.
+    /// Whether this server is the cluster's only voter, so that no other server's clock counts.
     pub(crate) fn is_sole_voter(&self) -> bool {
         self.members().voters().eq([&self.members().me])
     }
 
-    /// Whether nothing may be erased or released for its age.
+    /// Whether expiry is suspended because the date is unconfirmed. No message may then be erased
+    /// for its age, and no guest's name released.
     #[doc(hidden)]
     pub fn is_expiry_suspended(&self, time: Time) -> bool {
         self.time.is_date_unconfirmed(time) && !bug!(DateJumpErases)
     }
 
-    /// Checks whether the date has jumped, and if so fences the clock or warns that retention is suspended.
+    /// Checks whether the date has jumped. If so, a sole voter warns that expiry is suspended, and
+    /// any other server is fenced unless a majority confirms its clock.
     pub(super) fn check_date(&mut self, time: Time) {
         let is_sole = self.is_sole_voter();
         let has_jumped = self.time.is_date_unconfirmed(time);
@@ -102,6 +114,8 @@ impl Node {
         if !self.time.is_date_unconfirmed(time) {
             return DateConfirmation::NotNeeded;
         }
+
+        // The lead is how far the cluster time is ahead of the wall clock.
         if self.time.lead_ms(time) > 0 {
             return DateConfirmation::ClockBehind;
         }
@@ -109,6 +123,7 @@ impl Node {
             return DateConfirmation::Outvoted;
         }
 
+        // Save the confirmation at once, so that a restart doesn't lose it.
         self.time.confirm(time);
         self.broadcast.write_time();
 
@@ -118,7 +133,7 @@ impl Node {
         DateConfirmation::Confirmed(now.wall_ms)
     }
 
-    /// The last vouched date on disk, in Unix milliseconds.
+    /// The last vouched date on disk, in Unix milliseconds, or 0 if there is none.
     #[doc(hidden)]
     pub const fn saved_date_ms(&self) -> u64 {
         self.date.saved_ms
