@@ -1,18 +1,21 @@
 //! Keeps each client's list of conversations current.
 //!
-//! A session that *follows* its account (a follower) first receives the state of all the account's
-//! conversations, and then every change to them.
+//! A session that *follows* its account is a *follower*. Its *initial response* has the account's
+//! settings, the server list and the state of all the account's conversations, and ends with
+//! `Done`. This module then sends the changes to the conversations, and `subscriptions.rs` those to
+//! the settings and the server list. Every conversation has a `RoomId`, so "room" here includes
+//! direct conversations.
 //!
-//! The account's settings and the server list are sent first; `subscriptions.rs` sends their
-//! changes.
+//! A change reaches a client in three steps, of which `follow/updates.rs` has the last two:
 //!
-//! Changes are batched briefly, and then each session receives the current state of its affected
-//! conversations. An index from rooms to sessions avoids scanning all accounts. Updates for a
-//! backlogged session wait until it drains.
+//! 1. The room is marked as *changed*. Changes are collected for a short time.
+//! 2. The changes are *distributed*: the room becomes *stale* for each follower that has it, and
+//!    the follower becomes *due*, which means that it is queued for an update.
+//! 3. A *flush* gives each due follower a turn, and sends it the current state of its stale rooms.
 //!
-//! Unread counts come from each room's recent history: see `follow/unread.rs`. The initial response
-//! waits briefly for that to load from disk. It lists the rooms that are still loading, whose state
-//! follows later.
+//! Unread counts need a room's recent history (see `follow/unread.rs`), which may first have to be
+//! loaded from disk into the cache `Chat::tails`. The initial response waits briefly for that. It
+//! then lists the rooms that are still *loading*, and their state follows later.
 
 mod unread;
 mod updates;
@@ -37,30 +40,30 @@ use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
 use crate::types::time::{Now, Time};
 use crate::wire::session::{Item, Line, Plain, RawUpdate};
 
-/// The minimum interval between batches of changes.
-const TICK: Duration = Duration::from_millis(250);
-/// How long the initial response waits for the disk.
-const FIRST_WAIT: Duration = Duration::from_secs(2);
+/// The minimum interval between two distributions of changes.
+const DISTRIBUTION_INTERVAL: Duration = Duration::from_millis(250);
+/// How long an initial response waits for rooms that are loading.
+const INITIAL_WAIT_MAX: Duration = Duration::from_secs(2);
 
-/// The following sessions and their pending updates.
+/// This server's followers, and the changes that they have yet to be sent.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Followers {
     all: BTreeMap<SessionId, Follower>,
-    /// The sessions interested in each room.
+    /// The followers that have each room. This is the inverse of `Follower::rooms`.
     in_room: BTreeMap<RoomId, BTreeSet<SessionId>>,
-    /// Rooms that changed since the last batch.
+    /// Rooms that changed since the last distribution.
     changed: BTreeSet<RoomId>,
-    /// Rooms that changed for a single account since the last batch.
+    /// Rooms that changed for a single account since the last distribution.
     changed_for: BTreeSet<(AccountId, RoomId)>,
-    /// Accounts whose settings changed since the last batch.
+    /// Accounts whose settings changed since the last distribution.
     settings_changed: BTreeSet<AccountId>,
-    /// Sessions that are ready for an update. Ended sessions may still be listed.
+    /// The queue of due followers. Ended sessions may still be listed.
     due: VecDeque<SessionId>,
-    /// The deadline of each initial response.
-    waits: BTreeSet<(Time, SessionId)>,
-    /// When the last batch was sent.
-    last_flush: Time,
-    /// When to send updates next.
+    /// The deadlines of the initial responses that are not complete yet.
+    deadlines: BTreeSet<(Time, SessionId)>,
+    /// When changes were last distributed.
+    distributed_at: Time,
+    /// When the next flush takes place. `None` if none is scheduled.
     flush_at: Option<Time>,
 }
 
@@ -69,44 +72,58 @@ pub(crate) struct Followers {
 struct Follower {
     /// The account and its settings, which determine what is unread.
     reader: Arc<Reader>,
-    /// The session's unanswered request, and the deadline for the response.
-    request: Option<(RequestId, Time)>,
-    /// All of the account's conversations that are known here.
+    /// The request to follow, until the initial response is complete.
+    request: Option<FollowRequest>,
+    /// All of the account's conversations that this server knows of.
     rooms: BTreeSet<RoomId>,
     /// The rooms whose state has yet to be sent.
     stale: BTreeSet<RoomId>,
     /// The rooms whose state is sent once their history has loaded.
     loading: BTreeSet<RoomId>,
-    /// The rooms whose unread count changed without any new message.
+    /// The rooms whose unread counts may have changed through a setting, not through a message.
     recounted: BTreeSet<RoomId>,
-    /// Recent reasons why a room is read-only. The session has been sent the text code of each.
-    explained: BTreeSet<String>,
-    /// The `conversation_updates` that the session last received, for the rooms that have any.
+    /// Recent reasons, in English, why the user can't post in a room. For each, the session has
+    /// been sent the code with which its client translates the reason.
+    explained_reasons: BTreeSet<String>,
+    /// The *details* that the session last received for each room that has any. Details are the
+    /// updates that features add to a conversation, such as a group's members.
     details: BTreeMap<RoomId, Vec<RawUpdate>>,
     /// Whether the session is in `Followers::due`.
     is_due: bool,
 }
 
+/// A request to follow an account, whose initial response is not complete yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct FollowRequest {
+    id: RequestId,
+    /// When the response stops waiting for rooms that are loading.
+    deadline: Time,
+}
+
 impl Follower {
-    /// Whether its initial response is waiting for the disk.
-    fn waits(&self, now: Time) -> bool {
-        !self.loading.is_empty() && self.request.is_some_and(|(_, until)| until > now)
+    /// Whether the initial response is still waiting for rooms that are loading.
+    fn awaits_history(&self, now: Time) -> bool {
+        !self.loading.is_empty() && self.request.is_some_and(|request| request.deadline > now)
     }
 }
 
 impl Followers {
+    /// When the next flush takes place or an initial response stops waiting, whichever is first.
     pub(crate) fn next_deadline(&self) -> Option<Time> {
-        let wait = self.waits.first().map(|(until, _)| *until);
-        wait.into_iter().chain(self.flush_at).min()
+        let response_deadline = self.deadlines.first().map(|(deadline, _)| *deadline);
+        response_deadline.into_iter().chain(self.flush_at).min()
     }
 
+    /// Adds a follower, and makes it due.
     fn insert(&mut self, id: SessionId, follower: Follower) {
         for room in &follower.rooms {
             self.in_room.entry(*room).or_default().insert(id);
         }
-        self.waits.extend(follower.request.map(|(_, until)| (until, id)));
+        if let Some(request) = follower.request {
+            self.deadlines.insert((request.deadline, id));
+        }
         self.all.insert(id, follower);
-        self.push(id);
+        self.make_due(id);
     }
 
     fn remove(&mut self, id: SessionId) -> Option<Follower> {
@@ -114,12 +131,13 @@ impl Followers {
         for room in &follower.rooms {
             self.unindex(id, *room);
         }
-        if let Some((_, until)) = follower.request {
-            self.waits.remove(&(until, id));
+        if let Some(request) = follower.request {
+            self.deadlines.remove(&(request.deadline, id));
         }
         Some(follower)
     }
 
+    /// Removes a follower from a room's entry in `in_room`.
     fn unindex(&mut self, id: SessionId, room: RoomId) {
         if let Some(ids) = self.in_room.get_mut(&room) {
             ids.remove(&id);
@@ -129,28 +147,28 @@ impl Followers {
         }
     }
 
-    /// Adds a room to a session's interests.
-    fn enter(&mut self, id: SessionId, room: RoomId) {
-        if let Some(follower) = self.all.get_mut(&id)
-            && follower.rooms.insert(room)
-        {
+    /// Adds a room to a follower's rooms, unless it is among them.
+    fn add_room(&mut self, id: SessionId, room: RoomId) {
+        let Some(follower) = self.all.get_mut(&id) else { return };
+        let is_new = follower.rooms.insert(room);
+        if is_new {
             self.in_room.entry(room).or_default().insert(id);
         }
     }
 
-    /// Removes a room from a session's interests, and returns whether it was there.
-    fn leave(&mut self, id: SessionId, room: RoomId) -> bool {
+    /// Removes a room from a follower's rooms, and returns whether it was among them.
+    fn remove_room(&mut self, id: SessionId, room: RoomId) -> bool {
         let Some(follower) = self.all.get_mut(&id) else { return false };
         follower.details.remove(&room);
-        let was_known = follower.rooms.remove(&room);
-        if was_known {
+        let had_room = follower.rooms.remove(&room);
+        if had_room {
             self.unindex(id, room);
         }
-        was_known
+        had_room
     }
 
-    /// Queues a session for an update, unless it is queued already.
-    fn push(&mut self, id: SessionId) {
+    /// Queues a follower for an update, unless it is queued already.
+    fn make_due(&mut self, id: SessionId) {
         if let Some(follower) = self.all.get_mut(&id)
             && !follower.is_due
         {
@@ -159,24 +177,26 @@ impl Followers {
         }
     }
 
-    /// Schedules the next batch.
+    /// Schedules a flush for when changes may next be distributed, unless an earlier flush is
+    /// scheduled.
     fn schedule_flush(&mut self, now: Time) {
-        let at = now.max(self.last_flush + TICK);
-        self.flush_at = Some(self.flush_at.map_or(at, |before| before.min(at)));
+        let at = now.max(self.distributed_at + DISTRIBUTION_INTERVAL);
+        self.flush_at = Some(self.flush_at.map_or(at, |scheduled| scheduled.min(at)));
     }
 
-    /// Marks a room's state as needing to be sent to a session.
+    /// Notes that a follower needs a room's current state. A room that is loading becomes stale
+    /// only once it has loaded.
     fn mark_stale(&mut self, now: Time, id: SessionId, room: RoomId) {
         let Some(follower) = self.all.get_mut(&id) else { return };
         if !follower.loading.contains(&room) {
             follower.stale.insert(room);
         }
-        if !follower.waits(now) {
-            self.push(id);
+        if !follower.awaits_history(now) {
+            self.make_due(id);
         }
     }
 
-    /// Like `mark_stale`, when only the count changed.
+    /// Marks a room as stale because a setting may have changed its unread counts.
     fn mark_recount(&mut self, now: Time, id: SessionId, room: RoomId) {
         if let Some(follower) = self.all.get_mut(&id) {
             follower.recounted.insert(room);
@@ -184,63 +204,69 @@ impl Followers {
         self.mark_stale(now, id, room);
     }
 
+    /// Removes and returns one of a follower's stale rooms.
     fn take_stale(&mut self, id: SessionId) -> Option<RoomId> {
         self.all.get_mut(&id)?.stale.pop_first()
     }
 
-    /// Handles a room's loaded history. Returns whether that unblocked an initial response.
+    /// Makes a room stale for the followers that were waiting for its history. Returns whether an
+    /// initial response can now be sent.
     fn on_loaded(&mut self, now: Time, room: RoomId) -> bool {
         let ids: Vec<SessionId> = self.in_room.get(&room).into_iter().flatten().copied().collect();
         let mut has_unblocked = false;
         for id in ids {
             let Some(follower) = self.all.get_mut(&id) else { continue };
-            if !follower.loading.remove(&room) {
+            let was_loading = follower.loading.remove(&room);
+            if !was_loading {
                 continue;
             }
 
             follower.stale.insert(room);
-            if !follower.waits(now) {
+            if !follower.awaits_history(now) {
                 has_unblocked |= follower.request.is_some();
-                self.push(id);
+                self.make_due(id);
                 self.schedule_flush(now);
             }
         }
         has_unblocked
     }
 
-    /// Makes timed-out initial responses due, and returns whether there were any.
-    fn end_waits(&mut self, now: Time) -> bool {
+    /// Makes those followers due whose initial response has reached its deadline. Returns whether
+    /// there were any.
+    fn expire_deadlines(&mut self, now: Time) -> bool {
         let mut has_timed_out = false;
-        while let Some((until, id)) = self.waits.first().copied()
-            && until <= now
+        while let Some((deadline, id)) = self.deadlines.first().copied()
+            && deadline <= now
         {
-            self.waits.pop_first();
-            self.push(id);
+            self.deadlines.pop_first();
+            self.make_due(id);
             has_timed_out = true;
         }
         has_timed_out
     }
 
-    /// Notes that a session was updated, and returns the request that this completes, if any.
-    fn on_sent(&mut self, now: Time, id: SessionId) -> Option<RequestId> {
+    /// Ends a follower's turn in a flush, and makes it due again if stale rooms remain. If the turn
+    /// has completed the initial response, returns the request, which the caller must answer.
+    fn end_turn(&mut self, now: Time, id: SessionId) -> Option<RequestId> {
         let follower = self.all.get_mut(&id)?;
         if !follower.stale.is_empty() {
-            self.push(id);
+            self.make_due(id);
             return None;
         }
-        if follower.waits(now) {
+        if follower.awaits_history(now) {
             return None;
         }
 
-        let (request, until) = follower.request.take()?;
-        self.waits.remove(&(until, id));
-        Some(request)
+        let request = follower.request.take()?;
+        self.deadlines.remove(&(request.deadline, id));
+        Some(request.id)
     }
 
+    /// Panics if `in_room` or `due` disagrees with the followers' own state.
     pub(crate) fn assert_invariants(&self) {
-        let known: usize = self.all.values().map(|follower| follower.rooms.len()).sum();
+        let listed: usize = self.all.values().map(|follower| follower.rooms.len()).sum();
         let indexed: usize = self.in_room.values().map(BTreeSet::len).sum();
-        assert_eq!(known, indexed, "a room knows whom it concerns");
+        assert_eq!(listed, indexed, "a room knows whom it concerns");
         for (id, follower) in &self.all {
             assert!(!follower.is_due || self.due.contains(id), "who is due has a turn");
         }
@@ -253,13 +279,13 @@ impl Sessions {
         self.followers.all.keys().copied()
     }
 
-    /// The following sessions of an account.
+    /// The sessions of an account that follow it.
     pub(crate) fn followers_of(&self, account: AccountId) -> Vec<SessionId> {
         let follows = |id: &SessionId| self.all.get(id).is_some_and(|s| s.follows);
         self.index.of(account).filter(follows).collect()
     }
 
-    /// Removes a session that has ended.
+    /// Removes a session that has ended from the followers.
     pub(crate) fn unfollow(&mut self, id: SessionId) {
         self.followers.remove(id);
         if let Some(session) = self.all.get_mut(&id) {
@@ -276,7 +302,7 @@ impl RequestContext<'_> {
 }
 
 impl Chat {
-    /// Sends an update to sessions.
+    /// Sends a feature's update to these sessions, which need not be followers.
     pub(crate) fn send_update<T: FeatureUpdate>(
         &mut self,
         node: &mut Node,
@@ -286,11 +312,13 @@ impl Chat {
         self.deliver_answer(node, sessions, update.to_item());
     }
 
+    /// Makes a session a follower, and starts its initial response. A session that follows already
+    /// starts afresh.
     fn follow(&mut self, node: &mut Node, now: Now, id: SessionId, request: RequestId) {
-        let before = self.sessions.followers.remove(id);
-        if let Some((earlier, _)) = before.and_then(|follower| follower.request) {
+        let previous = self.sessions.followers.remove(id);
+        if let Some(earlier_request) = previous.and_then(|follower| follower.request) {
             // Complete the earlier request, since everything is sent again.
-            self.answer(node, id, Item::Done(Plain { request: earlier }));
+            self.answer(node, id, Item::Done(Plain { request: earlier_request.id }));
         }
 
         let Some(session) = self.sessions.all.get_mut(&id).filter(|s| s.is_live()) else { return };
@@ -299,29 +327,32 @@ impl Chat {
         let follower = self.new_follower(now, account, request);
         self.sessions.followers.insert(id, follower);
 
-        // Send mute settings before anything that could trigger a notification.
+        // The account's state says which rooms are muted, so it must precede the conversations,
+        // which could trigger a notification.
         self.send_account_state(node, now, account, &[id]);
         let servers = self.servers_update(node);
         self.send_update(node, vec![id], &servers);
+
         self.load_histories(node);
-        self.update_followers(node, now);
+        self.flush_followers(node, now);
     }
 
-    /// A follower that has yet to be sent any of its account's conversations.
+    /// Builds a follower whose rooms are all stale or loading, and queues the loads that it needs.
     fn new_follower(&mut self, now: Now, account: AccountId, request: RequestId) -> Follower {
         let reader = self.reader(account);
         let mut follower = Follower {
             reader: reader.clone(),
-            request: Some((request, now.time + FIRST_WAIT)),
+            request: Some(FollowRequest { id: request, deadline: now.time + INITIAL_WAIT_MAX }),
             ..Follower::default()
         };
 
-        let rooms = self.state.memberships(account).chain(self.state.directs(account));
+        let candidates = self.state.memberships(account).chain(self.state.directs(account));
         let rooms: Vec<RoomId> =
-            rooms.filter(|room| self.has_conversation(account, *room)).collect();
+            candidates.filter(|room| self.has_conversation(account, *room)).collect();
         for room in rooms {
             follower.rooms.insert(room);
-            if self.can_count(&reader, room) {
+            let is_cached = self.request_history(&reader, room);
+            if is_cached {
                 follower.stale.insert(room);
             } else {
                 follower.loading.insert(room);
@@ -330,8 +361,9 @@ impl Chat {
         follower
     }
 
-    /// Handles an event that is persisted and applied to its register. The effects of a feature's
-    /// event are in the feature's file.
+    /// Updates the history cache and marks rooms as changed, for an event that is on disk and
+    /// applied to the state. Other subsystems that wait for the same kinds of event are told here
+    /// too. A feature's `Change` event is handled in that feature's file.
     pub(crate) fn follow_event(&mut self, node: &Node, now: Now, entry: &Entry, outcome: Outcome) {
         let event = &entry.event;
         let room = event.room;
@@ -343,10 +375,10 @@ impl Chat {
             }
             Direct::KIND => {
                 self.count_message(node, entry, outcome);
-                // This may be the first message, in which case no session is indexed for the room
-                // yet.
-                let other = self.state.direct_with(room, actor);
-                for account in [Some(actor), other].into_iter().flatten() {
+                // Before a conversation's first message, no follower has its room. So the room is
+                // marked for each of the two accounts.
+                let recipient = self.state.direct_with(room, actor);
+                for account in [Some(actor), recipient].into_iter().flatten() {
                     self.changed_for(now, account, room);
                 }
             }
@@ -354,7 +386,9 @@ impl Chat {
             Join::KIND | Leave::KIND | Kick::KIND if is_named_by_members(&self.state, room) => {
                 self.changed(now, room)
             }
+            // A `Mark` is a read marker. `mark_written` marks the room as changed for its user.
             Mark::KIND => self.mark_written(node, now, (actor, room)),
+            // A `Floor` is a retention cutoff: the room's older messages have expired.
             Floor::KIND => {
                 self.on_cutoff(now);
                 self.tails.apply_cutoff(room, self.state.cutoff_ms(room));
@@ -364,7 +398,8 @@ impl Chat {
             RoomCreate::KIND => {
                 self.sessions.uncommitted.creating.remove(&room);
                 self.sessions.uncommitted.importing.remove(&room);
-                // A membership may have arrived before the room's name.
+                // A membership may have arrived before the room's name. Only now can such a room
+                // be described to its members.
                 self.changed(now, room);
                 self.sessions.subscriptions.room_changed(room);
             }
@@ -372,7 +407,8 @@ impl Chat {
         }
     }
 
-    /// Handles a changed setting, which may alter the account's unread counts.
+    /// Handles a changed setting, which may alter the account's unread counts. `setting` is `None`
+    /// if this server could not decode it.
     pub(crate) fn follow_settings(
         &mut self,
         now: Now,
@@ -390,7 +426,8 @@ impl Chat {
         }
     }
 
-    /// Counts a message as unread from now on, unless it is withheld.
+    /// Adds a message to the history from which unread counts are computed, unless the message is
+    /// withheld from clients for now (see `withheld.rs`).
     fn count_message(&mut self, node: &Node, entry: &Entry, outcome: Outcome) {
         let timeline_entry = Line { origin: entry.log.origin, event: entry.event.clone() };
         if !self.withheld.has(node, &timeline_entry) {
@@ -398,13 +435,14 @@ impl Chat {
         }
     }
 
-    /// Updates the direct and group conversations of an account whose nickname changed.
+    /// Handles an account's new nickname: marks the conversations that depend on it as changed.
     pub(crate) fn follow_name(&mut self, now: Now, account: AccountId) {
         if self.sessions.followers.all.is_empty() {
             return;
         }
 
-        // A deleted account is no longer a member, so also look at its imported identities' rooms.
+        // Direct and group conversations are listed under their members' names. A deleted account
+        // is no longer a member, so also look at its imported identities' rooms.
         let identities = self.state.identities_of(account);
         let identity_rooms = identities.flat_map(|identity| self.state.identity_rooms(identity));
         let groups = self
@@ -417,7 +455,7 @@ impl Chat {
             self.changed(now, room);
         }
 
-        // The name decides whether a ban mask keeps the user from posting.
+        // A ban mask is a pattern of names, so a rename may change whether the user can post.
         let has_bans = |room: &RoomId| masks::has_bans(&self.state, *room);
         let with_bans: Vec<RoomId> = self.state.memberships(account).filter(has_bans).collect();
         for room in with_bans {
@@ -425,7 +463,7 @@ impl Chat {
         }
     }
 
-    /// Marks a room as changed.
+    /// Marks a room as changed for all followers that have it.
     pub(crate) fn changed(&mut self, now: Now, room: RoomId) {
         let followers = &mut self.sessions.followers;
         if followers.in_room.contains_key(&room) {
@@ -434,10 +472,13 @@ impl Chat {
         }
     }
 
-    /// Marks a room as changed for one account.
+    /// Marks a room as changed for one account's followers, even if they don't have the room yet.
     pub(crate) fn changed_for(&mut self, now: Now, account: AccountId, room: RoomId) {
+        // The account may have joined the room, which its event streams in the HTTP API must then
+        // include. Or it may have left, which removes items from its list of mentions and threads.
         self.extend_streams(now, account, room);
         self.activity.may_shrink(account, room);
+
         if !self.sessions.followers_of(account).is_empty() {
             let followers = &mut self.sessions.followers;
             followers.changed_for.insert((account, room));
@@ -445,10 +486,12 @@ impl Chat {
         }
     }
 
-    /// Handles a room's recent history once it has loaded.
+    /// Handles a room whose history has loaded. An initial response that waited only for this room
+    /// is sent without waiting for the next scheduled flush.
     pub(crate) fn on_history_loaded(&mut self, node: &mut Node, now: Now, room: RoomId) {
-        if self.sessions.followers.on_loaded(now.time, room) {
-            self.update_followers(node, now);
+        let has_unblocked_response = self.sessions.followers.on_loaded(now.time, room);
+        if has_unblocked_response {
+            self.flush_followers(node, now);
         }
     }
 }

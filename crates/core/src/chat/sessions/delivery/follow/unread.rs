@@ -1,9 +1,13 @@
-//! An account's unread counts, computed from each conversation's recent history
-//! ([`crate::chat::tails`]) and shared by all its devices.
+//! Describes a user's conversations, with their unread counts, for the updates in `updates.rs`.
 //!
-//! When a user changes whom they ignore or their highlight words, the affected rooms are recounted.
-//! No message was sent there, so this must not notify anyone. The update therefore lists these
-//! rooms under `later`, like those whose history loads late.
+//! All of an account's devices share its counts. They are computed from a room's latest messages,
+//! which are in the history cache `Chat::tails`, and from the user's read position. A [`Reader`]
+//! holds the settings that matter: whom the user ignores, which rooms are muted, and the
+//! *highlight words*, which notify the user like a mention.
+//!
+//! When those settings change, the affected rooms are *recounted*. No message was sent there, so a
+//! higher count must not notify the user. The update therefore also lists these rooms in its field
+//! `later`, like those whose history loads late.
 
 use std::sync::Arc;
 
@@ -20,29 +24,43 @@ use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::types::vector::Vector;
 
-/// The maximum number of logs in a read position sent to a client. The newest are sent, which hold
-/// the latest messages.
+/// The maximum number of logs in a read position that is sent to a client. The newest logs are
+/// sent, because they hold the latest messages.
 const LOGS_SENT_MAX: usize = 64;
 
+/// How far a user has read in a room, and what remains unread.
+struct ReadProgress {
+    unread: Unread,
+    /// Every message up to this key counts as read.
+    since: Key,
+    /// The messages that this vector covers have been read too.
+    seen: Vector,
+}
+
 impl Chat {
-    /// An account with its current settings.
+    /// Builds a reader from an account's current settings.
     pub(super) fn reader(&self, account: AccountId) -> Arc<Reader> {
         Arc::new(self.tails.reader(account, &settings_of(&self.state, account)))
     }
 
-    /// Resends the unread counts that an account's new settings affect.
+    /// Applies an account's new settings to its followers, which are the sessions that receive its
+    /// conversation list. The rooms whose counts may differ are marked to be sent again.
     pub(super) fn recount(&mut self, now: Now, account: AccountId) {
-        let reader = self.reader(account);
+        let new_reader = self.reader(account);
         for id in self.sessions.followers_of(account) {
             let Some(follower) = self.sessions.followers.all.get_mut(&id) else { continue };
-            let before = std::mem::replace(&mut follower.reader, reader.clone());
+            let old_reader = std::mem::replace(&mut follower.reader, new_reader.clone());
             let rooms: Vec<RoomId> = follower.rooms.iter().copied().collect();
             for room in rooms {
-                // Without the recent history, assume that it differs.
-                let differs = self.tails.get(room).is_none_or(|tail| {
-                    tail.differs(room, &before, &reader) || self.lacks_words(&reader, room)
-                });
-                if differs {
+                let may_differ = match self.tails.get(room) {
+                    Some(history) => {
+                        history.differs(room, &old_reader, &new_reader)
+                            || self.has_unsearched_unread(&new_reader, room)
+                    }
+                    // Without the room's history, there is no way to tell.
+                    None => true,
+                };
+                if may_differ {
                     self.sessions.followers.mark_recount(now.time, id, room);
                 }
             }
@@ -50,70 +68,84 @@ impl Chat {
     }
 
     /// Whether a room has unread messages that were not searched for one of the user's highlight
-    /// words.
-    fn lacks_words(&self, reader: &Reader, room: RoomId) -> bool {
-        self.tails.get(room).is_some_and(|tail| tail.lacks_words_of(reader))
-            && self.unread(reader, room).is_some_and(|(unread, ..)| unread.messages > 0)
+    /// words. The cache keeps no texts, so only a reload can search for a new word.
+    fn has_unsearched_unread(&self, reader: &Reader, room: RoomId) -> bool {
+        let lacks_word = self.tails.get(room).is_some_and(|history| history.lacks_words_of(reader));
+        lacks_word
+            && self.read_progress(reader, room).is_some_and(|progress| progress.unread.messages > 0)
     }
 
-    /// Whether a room may have more unread messages than its cached history shows, because ignored
-    /// users wrote the cached ones.
-    fn is_cut_short(&self, reader: &Reader, room: RoomId) -> bool {
+    /// Whether a room's unread count may be too low, because ignored users wrote some of the cached
+    /// messages and older ones may be unread.
+    fn needs_longer_history(&self, reader: &Reader, room: RoomId) -> bool {
         reader.ignores_anyone()
-            && self.unread(reader, room).is_some_and(|(unread, ..)| unread.is_cut_short)
+            && self.read_progress(reader, room).is_some_and(|progress| progress.unread.is_cut_short)
     }
 
-    /// Whether a room's recent history is loaded so that it can be counted. If not, loading starts.
-    pub(super) fn can_count(&mut self, reader: &Reader, room: RoomId) -> bool {
-        if self.lacks_words(reader, room) {
+    /// Asks the cache for the history that a user's counts in a room need. Returns `true` if that
+    /// history is cached now, and `false` if it has to be loaded first.
+    pub(super) fn request_history(&mut self, reader: &Reader, room: RoomId) -> bool {
+        if self.has_unsearched_unread(reader, room) {
             self.tails.invalidate(room);
         }
-        if self.is_cut_short(reader, room) {
+        if self.needs_longer_history(reader, room) {
             self.tails.read_deeper(room);
         }
-        self.tails.want(room, self.state.sum(room).messages)
+
+        let message_count = self.state.sum(room).messages;
+        self.tails.want(room, message_count)
     }
 
-    /// Whether an account is a member of a room, or has direct messages in it.
+    /// Whether a room belongs in an account's conversation list: the account is a member, or has
+    /// direct messages there.
     pub(super) fn has_conversation(&self, account: AccountId, room: RoomId) -> bool {
-        let is_direct = || self.state.direct_with(room, account).is_some();
-        (self.state.is_member(room, account) && !self.state.is_cut_off(room, account))
-            || (self.state.sum(room).messages > 0 && is_direct())
+        // This `is_cut_off` is not about servers. It hides a group conversation once an external
+        // member no longer shares a room with someone in it.
+        if self.state.is_member(room, account) && !self.state.is_cut_off(room, account) {
+            return true;
+        }
+
+        let has_messages = self.state.sum(room).messages > 0;
+        has_messages && self.state.direct_with(room, account).is_some()
     }
 
-    /// Whether a room can be described to an account. It cannot while its name is unknown here,
-    /// which may last a long time.
-    pub(super) fn is_known(&self, account: AccountId, room: RoomId) -> bool {
+    /// Whether a room can be described to an account. Unless it is a direct conversation, that
+    /// needs the room's name, which may reach this server long after a membership.
+    pub(super) fn can_describe(&self, account: AccountId, room: RoomId) -> bool {
         self.state.name(room).is_some() || self.state.direct_with(room, account).is_some()
     }
 
-    /// A user's unread counts in a room, the key up to which everything is read, and what they have
-    /// read beyond it.
-    fn unread(&self, reader: &Reader, room: RoomId) -> Option<(Unread, Key, Vector)> {
-        let joined = match self.state.membership(room, reader.account) {
+    /// A user's read position and unread counts in a room. `None` if its history is not cached.
+    fn read_progress(&self, reader: &Reader, room: RoomId) -> Option<ReadProgress> {
+        // Messages from before the user joined are never unread.
+        let joined_at = match self.state.membership(room, reader.account) {
             Some((key, Membership::Joined)) => key,
             _ => Key::MIN,
         };
         let read_state = self.marks.read_state(&self.state, (reader.account, room));
-        let since = joined.max(read_state.since());
+        let since = joined_at.max(read_state.since());
         let seen = read_state.to_vector().without_imports();
+
         let unread = self.tails.get(room)?.unread(reader, room, since, &seen);
-        Some((unread, since, seen))
+        Some(ReadProgress { unread, since, seen })
     }
 
-    /// A conversation's state, with its read position if the count may be incomplete. `None` while
-    /// the room's name is unknown here.
-    pub(super) fn conversation(
+    /// Describes a conversation to the session `id`. Also returns the user's read position if
+    /// unread messages may precede the cached ones, so that the client can find where they start.
+    ///
+    /// Returns `None` if the room's history is not cached, or its name has not reached this server.
+    pub(super) fn describe_conversation(
         &self,
         now_ms: u64,
         id: SessionId,
         reader: &Reader,
         room: RoomId,
     ) -> Option<(Conversation, Option<ReadUpto>)> {
-        let tail = self.tails.get(room)?;
+        let history = self.tails.get(room)?;
         let account = reader.account;
-        let (unread, since, seen) = self.unread(reader, room)?;
-        let (with, mentions) = match self.state.direct_with(room, account) {
+        let ReadProgress { unread, since, seen } = self.read_progress(reader, room)?;
+
+        let (kind, mentions) = match self.state.direct_with(room, account) {
             // Every direct message counts as a mention.
             Some(other) => {
                 let nick = self.nick_of(other);
@@ -121,27 +153,28 @@ impl Chat {
             }
             None => {
                 let name = self.state.name(room)?.to_string();
-                // For a session that watches Activity, mentions by name are counted there instead.
-                let has_activity =
+                // Activity is the user's list of mentions and threads. If the session shows it,
+                // mentions by name are counted there, and the room counts only highlight words.
+                let shows_activity =
                     self.activity.is_watching(account, id) && activity::has_begun(self);
-                let mentions = if has_activity { unread.highlights } else { unread.mentions };
+                let mentions = if shows_activity { unread.highlights } else { unread.mentions };
                 (self.room_for(now_ms, account, room, name), mentions)
             }
         };
-
         let conversation = Conversation {
             room,
-            with,
+            with: kind,
             unread: unread.messages,
             mentions,
             first_unread: unread.first,
-            newest: tail.newest().cloned(),
+            newest: history.newest().cloned(),
         };
-        let read = unread.has_more.then(|| {
-            // Logs are ordered by their start time.
-            let older = seen.len().saturating_sub(LOGS_SENT_MAX);
-            ReadUpto { room, since, seen: seen.iter().skip(older).collect() }
+
+        let read_position = unread.has_more.then(|| {
+            // A vector lists its logs by their start time, oldest first.
+            let omitted_logs = seen.len().saturating_sub(LOGS_SENT_MAX);
+            ReadUpto { room, since, seen: seen.iter().skip(omitted_logs).collect() }
         });
-        Some((conversation, read))
+        Some((conversation, read_position))
     }
 }

@@ -1,7 +1,13 @@
-//! Sends conversation updates to the sessions that follow their account (see `follow.rs`).
+//! Sends conversation updates to *followers*, the sessions that receive their account's
+//! conversation list. Their state is in `follow.rs`.
 //!
-//! The work is done in batches of limited size. A change only marks a conversation as stale, and
-//! its state is read when the update is sent.
+//! The rooms that changed are first *distributed*: each becomes *stale* for the followers that have
+//! it, and those followers are queued as *due*. A *flush* then gives the due followers a turn each,
+//! in which they are sent the current state of their stale rooms. A flush has a size limit, and
+//! another follows if work remains. A *backlogged* follower, whose client reads too slowly, waits.
+//!
+//! A new follower's *initial response* takes the same path, with all its rooms stale. It waits a
+//! short time for rooms whose history is still *loading* from disk, and ends with `Done`.
 
 use std::time::Duration;
 
@@ -9,7 +15,7 @@ use chatty_protocol::features::timeline::conversations::{
     Conversation, ConversationKind, ConversationsUpdate,
 };
 
-use super::TICK;
+use super::DISTRIBUTION_INTERVAL;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::conversation_updates;
@@ -19,35 +25,36 @@ use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::Now;
 use crate::wire::session::{Item, Plain};
 
-/// The maximum number of conversations per batch, across all sessions.
-const BATCH_MAX: usize = 1024;
-/// The pause between batches, so that requests are handled in between.
-const BATCH_PAUSE: Duration = Duration::from_millis(10);
+/// The maximum number of conversations per flush, across all followers.
+const CONVERSATIONS_PER_FLUSH: usize = 1024;
+/// The pause before a flush continues the work of a full one, so that requests are handled in
+/// between.
+const FLUSH_PAUSE: Duration = Duration::from_millis(10);
 /// The maximum number of conversations per update.
 const CONVERSATIONS_PER_UPDATE: usize = 100;
-/// The maximum number of bare room IDs per update.
+/// The maximum number of loading rooms that one update lists.
 const IDS_PER_UPDATE: usize = 1000;
 /// The maximum number of reasons for read-only rooms that are remembered per session.
 const EXPLAINED_MAX: usize = 32;
 
 impl Chat {
-    /// Sends the next batch if it is due, or if an initial response has stopped waiting for the
-    /// disk.
+    /// Flushes if the scheduled time has come, or if an initial response has reached its deadline.
     pub(crate) fn follow_timeout(&mut self, node: &mut Node, now: Now) {
         let followers = &mut self.sessions.followers;
-        let has_timed_out = followers.end_waits(now.time);
-        if !has_timed_out && followers.flush_at.is_none_or(|at| at > now.time) {
+        let has_timed_out = followers.expire_deadlines(now.time);
+        let is_flush_time = followers.flush_at.is_some_and(|at| at <= now.time);
+        if !has_timed_out && !is_flush_time {
             return;
         }
 
-        if followers.last_flush + TICK <= now.time {
-            followers.last_flush = now.time;
+        if followers.distributed_at + DISTRIBUTION_INTERVAL <= now.time {
+            followers.distributed_at = now.time;
             self.distribute_changes(now);
         }
-        self.update_followers(node, now);
+        self.flush_followers(node, now);
     }
 
-    /// Marks the changed rooms as stale in the affected sessions.
+    /// Marks the changed rooms as stale for the affected followers.
     fn distribute_changes(&mut self, now: Now) {
         let followers = &mut self.sessions.followers;
         for room in std::mem::take(&mut followers.changed) {
@@ -68,9 +75,10 @@ impl Chat {
         }
     }
 
-    /// Updates the due sessions in turn, up to one batch.
-    pub(super) fn update_followers(&mut self, node: &mut Node, now: Now) {
-        let mut budget = BATCH_MAX;
+    /// Gives the due followers their turns, until `CONVERSATIONS_PER_FLUSH` is reached. Schedules
+    /// another flush if work remains.
+    pub(super) fn flush_followers(&mut self, node: &mut Node, now: Now) {
+        let mut budget = CONVERSATIONS_PER_FLUSH;
         let mut backlogged = Vec::new();
         while budget > 0
             && let Some(id) = self.sessions.followers.due.pop_front()
@@ -78,30 +86,33 @@ impl Chat {
             if self.is_backlogged(node, id) {
                 backlogged.push(id);
             } else {
-                budget -= self.update_follower(node, now, id, budget);
+                let processed = self.update_follower(node, now, id, budget);
+                budget -= processed;
             }
         }
 
+        // The turns may have asked for histories that are not cached.
         self.load_histories(node);
-        let followers = &mut self.sessions.followers;
-        followers.flush_at = (!followers.due.is_empty()).then(|| now.time + BATCH_PAUSE);
 
-        // Backlogged sessions rejoin the queue only now, so that they wait for the next regular
-        // batch instead of causing one after the short pause.
+        let followers = &mut self.sessions.followers;
+        followers.flush_at = (!followers.due.is_empty()).then(|| now.time + FLUSH_PAUSE);
+
+        // Backlogged followers rejoin the queue only now, so that they wait for the next
+        // distribution instead of causing a flush after the short pause.
         followers.due.extend(backlogged);
-        let is_changed = !followers.changed.is_empty()
+        let has_changes = !followers.changed.is_empty()
             || !followers.changed_for.is_empty()
             || !followers.settings_changed.is_empty();
-        if is_changed || !followers.due.is_empty() {
+        if has_changes || !followers.due.is_empty() {
             followers.schedule_flush(now.time);
         }
     }
 
-    /// Sends a session up to `max` conversations, and returns how many it processed.
+    /// Gives a follower its turn: processes up to `max` of its stale rooms, and returns how many.
     fn update_follower(&mut self, node: &mut Node, now: Now, id: SessionId, max: usize) -> usize {
         let Some(follower) = self.sessions.followers.all.get_mut(&id) else { return 0 };
         follower.is_due = false;
-        if follower.waits(now.time) {
+        if follower.awaits_history(now.time) {
             return 0;
         }
 
@@ -114,10 +125,14 @@ impl Chat {
         {
             processed += 1;
             self.add_conversation(now_ms, id, &reader, room, &mut update);
-            if let Some(added) = update.conversations.last().filter(|last| last.room == room) {
-                self.explain_read_only(node, now_ms, id, added);
+
+            // If the room's state was added, what belongs to that state is sent ahead of it.
+            let added = update.conversations.last().filter(|last| last.room == room);
+            if let Some(conversation) = added {
+                self.explain_read_only(node, now_ms, id, conversation);
                 self.send_details(node, id, reader.account, room);
             }
+
             if update.conversations.len() + update.gone.len() >= CONVERSATIONS_PER_UPDATE {
                 self.send_update(node, vec![id], &std::mem::take(&mut update));
             }
@@ -127,14 +142,16 @@ impl Chat {
             self.send_update(node, vec![id], &update);
         }
 
-        if let Some(request) = self.sessions.followers.on_sent(now.time, id) {
+        let completed_request = self.sessions.followers.end_turn(now.time, id);
+        if let Some(request) = completed_request {
             self.send_still_loading(node, id, reader.account);
             self.answer(node, id, Item::Done(Plain { request }));
         }
         processed
     }
 
-    /// Sends the updates that features add to a conversation, except those that the session has.
+    /// Sends the updates that features add to a conversation, such as a group's members. Those that
+    /// the follower already has are left out.
     fn send_details(&mut self, node: &mut Node, id: SessionId, account: AccountId, room: RoomId) {
         let updates = conversation_updates(self, room, account);
         if updates.is_empty() {
@@ -142,14 +159,14 @@ impl Chat {
         }
 
         let Some(follower) = self.sessions.followers.all.get_mut(&id) else { return };
-        let before = follower.details.insert(room, updates.clone()).unwrap_or_default();
-        for update in updates.into_iter().filter(|update| !before.contains(update)) {
+        let already_sent = follower.details.insert(room, updates.clone()).unwrap_or_default();
+        for update in updates.into_iter().filter(|update| !already_sent.contains(update)) {
             self.deliver_answer(node, vec![id], Item::Fact(update));
         }
     }
 
-    /// If a room is read-only, sends the text code of the reason. Each reason's code is sent once,
-    /// rather than with every update of the room.
+    /// If the user can't post in a room, sends the *text code* with which the client translates the
+    /// English reason. Each reason's code is sent once, rather than with every update of the room.
     fn explain_read_only(
         &mut self,
         node: &mut Node,
@@ -160,20 +177,24 @@ impl Chat {
         let ConversationKind::Room { name, silence: reason, .. } = &conversation.with else {
             return;
         };
-        if reason.is_empty() {
+        let can_post = reason.is_empty();
+        if can_post {
             return;
         }
+
         let Some(follower) = self.sessions.followers.all.get_mut(&id) else { return };
-        if follower.explained.len() >= EXPLAINED_MAX {
-            follower.explained.clear();
+        if follower.explained_reasons.len() >= EXPLAINED_MAX {
+            follower.explained_reasons.clear();
         }
 
         let account = follower.reader.account;
-        let is_new_reason = follower.explained.insert(reason.clone());
+        let is_new_reason = follower.explained_reasons.insert(reason.clone());
         if !is_new_reason {
             return;
         }
 
+        // The conversation has only the English text. Checking the permission to post again yields
+        // the translatable one.
         let access = self.check_access(now_ms, account, conversation.room, Permission::Say);
         let Err(denied) = access else { return };
         let (_, text) = denied.to_refusal(name, Permission::Say);
@@ -182,11 +203,11 @@ impl Chat {
         }
     }
 
-    /// Lists the conversations that were still loading when the initial response timed out.
+    /// Tells a follower which rooms are still loading at the end of its initial response.
     fn send_still_loading(&mut self, node: &mut Node, id: SessionId, account: AccountId) {
         let Some(follower) = self.sessions.followers.all.get(&id) else { return };
         let loading = follower.loading.iter().copied();
-        let rooms: Vec<RoomId> = loading.filter(|room| self.is_known(account, *room)).collect();
+        let rooms: Vec<RoomId> = loading.filter(|room| self.can_describe(account, *room)).collect();
         for chunk in rooms.chunks(IDS_PER_UPDATE) {
             let update =
                 ConversationsUpdate { later: chunk.to_vec(), ..ConversationsUpdate::default() };
@@ -194,8 +215,8 @@ impl Chat {
         }
     }
 
-    /// Adds a conversation's current state or its removal to an update, or defers it if its history
-    /// is not loaded.
+    /// Adds a stale room to a follower's update: its current state, or its removal if the account
+    /// no longer has it. A room whose history is not cached is marked as loading instead.
     fn add_conversation(
         &mut self,
         now_ms: u64,
@@ -204,24 +225,32 @@ impl Chat {
         room: RoomId,
         update: &mut ConversationsUpdate,
     ) {
-        let follower = self.sessions.followers.all.get_mut(&id);
-        let is_recounted = follower.is_some_and(|follower| follower.recounted.remove(&room));
+        let is_recounted = match self.sessions.followers.all.get_mut(&id) {
+            Some(follower) => follower.recounted.remove(&room),
+            None => false,
+        };
+
         if !self.has_conversation(reader.account, room) {
-            if self.sessions.followers.leave(id, room) {
+            let had_room = self.sessions.followers.remove_room(id, room);
+            if had_room {
                 update.gone.push(room);
             }
             return;
         }
+        self.sessions.followers.add_room(id, room);
 
-        self.sessions.followers.enter(id, room);
-        if is_recounted && self.is_known(reader.account, room) {
+        // A recount follows a changed setting, not a new message. Listing the room in `later` keeps
+        // the client from notifying its user of a higher count.
+        if is_recounted && self.can_describe(reader.account, room) {
             update.later.push(room);
         }
 
-        if self.can_count(reader, room) {
-            if let Some((conversation, read)) = self.conversation(now_ms, id, reader, room) {
+        let is_cached = self.request_history(reader, room);
+        if is_cached {
+            let description = self.describe_conversation(now_ms, id, reader, room);
+            if let Some((conversation, read_position)) = description {
                 update.conversations.push(conversation);
-                update.read_upto.extend(read);
+                update.read_upto.extend(read_position);
             }
         } else if let Some(follower) = self.sessions.followers.all.get_mut(&id) {
             follower.loading.insert(room);
