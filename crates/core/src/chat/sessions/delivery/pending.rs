@@ -1,4 +1,14 @@
-//! One client's pending output: what is in its send queue, and what is held back.
+//! The output that one session has yet to receive: what is in its send queue, and what is *held
+//! back* before it enters that queue. Two kinds of item are held back:
+//!
+//! - A response, also called an *answer*, waits until the session's earlier writes are on this
+//!   server's disk.
+//! - A *proof* is an item from which a client concludes that it has all earlier events of a log,
+//!   such as the acknowledgement of a message. When a slow client's queue is full, its timeline
+//!   entries are dropped, which leaves a *gap*. Proofs then wait until the gap has been reported.
+//!
+//! This file only stores and counts the items. `request/responses.rs` and `fanout.rs` decide when
+//! they are held and sent.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -12,16 +22,18 @@ use crate::wire::session::Item;
 /// A response that is held back.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum PendingResponse {
-    /// A complete item.
+    /// An item that is sent as it is.
     Item(Item),
-    /// The nickname, as of the time that the response is sent.
+    /// The response to this request for a nickname. It reports the name that the account has when
+    /// the response is sent.
     Named(RequestId),
-    /// A token for the newly set password.
+    /// The session's new token after a password was set. It is made when the response is sent.
     Token,
 }
 
 impl PendingResponse {
-    /// Its size for queue accounting, in bytes.
+    /// The response's size for queue accounting, in bytes. An item that is not built yet counts
+    /// with the base size of all items, [`SMALL`].
     fn cost(&self) -> usize {
         match self {
             Self::Item(item) => cost_of(item),
@@ -33,21 +45,22 @@ impl PendingResponse {
 /// The queued and held output of one session.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct PendingOutput {
-    /// Output that was queued but not sent yet.
+    /// The byte counts of the send queue.
     pub(crate) queue: SessionQueue,
-    /// Rooms with dropped entries, and the lowest dropped key in each.
+    /// The gaps that the client has not been told of: the lowest dropped key in each room.
     pub(crate) gapped: BTreeMap<RoomId, Key>,
-    /// Responses waiting for an event of this server to become durable, with its sequence number.
+    /// The held responses, oldest first. Each comes with its *barrier*: the sequence number up to
+    /// which this server's log must be on disk before the response is sent.
     pub(crate) answers: VecDeque<(u64, PendingResponse)>,
-    /// Items that imply the client has everything before them. They wait while entries are being
-    /// dropped, until the gap is reported.
+    /// The held proofs, oldest first.
     proofs: VecDeque<Item>,
-    /// Bytes of `answers` and `proofs`.
+    /// The total size of `answers` and `proofs`, in bytes.
     pub(crate) held_bytes: usize,
 }
 
 impl PendingOutput {
-    /// Holds a response until this server's log is durable up to `barrier`. Returns its size.
+    /// Holds a response until this server's log is on disk up to `barrier`. Returns the response's
+    /// size in bytes.
     pub(crate) fn hold_answer(&mut self, barrier: u64, answer: PendingResponse) -> usize {
         let cost = answer.cost();
         self.held_bytes += cost;
@@ -55,15 +68,20 @@ impl PendingOutput {
         cost
     }
 
-    /// The next response, if it is ready.
-    pub(crate) fn take_answer(&mut self, durable: u64) -> Option<PendingResponse> {
-        self.answers.front().filter(|(barrier, _)| *barrier <= durable)?;
+    /// Removes and returns the oldest response, if its barrier has been reached. This server's log
+    /// is on disk up to the sequence number `durable_seq`.
+    pub(crate) fn take_answer(&mut self, durable_seq: u64) -> Option<PendingResponse> {
+        let (barrier, _) = self.answers.front()?;
+        if *barrier > durable_seq {
+            return None;
+        }
+
         let (_, answer) = self.answers.pop_front()?;
         self.held_bytes -= answer.cost();
         Some(answer)
     }
 
-    /// Holds a proof until the gap is reported. Returns its size.
+    /// Holds a proof until the gaps are reported. Returns the proof's size in bytes.
     pub(crate) fn hold_proof(&mut self, proof: Item) -> usize {
         let cost = cost_of(&proof);
         self.held_bytes += cost;
@@ -71,7 +89,7 @@ impl PendingOutput {
         cost
     }
 
-    /// The next proof.
+    /// Removes and returns the oldest proof.
     pub(crate) fn take_proof(&mut self) -> Option<Item> {
         let proof = self.proofs.pop_front()?;
         self.held_bytes -= cost_of(&proof);
@@ -83,21 +101,23 @@ impl PendingOutput {
         self.queue.bytes() + self.held_bytes
     }
 
-    /// Whether nothing is held back.
+    /// Whether nothing is held back, and no gap remains to be reported.
     pub(crate) fn holds_nothing(&self) -> bool {
         self.answers.is_empty() && self.proofs.is_empty() && self.gapped.is_empty()
     }
 
-    /// Drops everything that is held back.
+    /// Drops the held responses and proofs.
     pub(crate) fn forget_held(&mut self) {
         self.answers.clear();
         self.proofs.clear();
         self.held_bytes = 0;
     }
 
+    /// Panics if `held_bytes` is wrong or exceeds a session's limit.
     pub(crate) fn assert_invariants(&self, limits: &Limits) {
-        let answers = self.answers.iter().map(|(_, answer)| answer.cost());
-        let held: usize = answers.chain(self.proofs.iter().map(cost_of)).sum();
+        let answer_costs = self.answers.iter().map(|(_, answer)| answer.cost());
+        let proof_costs = self.proofs.iter().map(cost_of);
+        let held: usize = answer_costs.chain(proof_costs).sum();
         assert_eq!(self.held_bytes, held, "held answers are counted");
         assert!(held <= answers_max(limits), "held answers over their bound");
     }

@@ -1,4 +1,9 @@
-//! Tracks which sessions need attention, and when.
+//! Lists the sessions that the server has to come back to, so that it need not scan all of them.
+//!
+//! A *blocked* session waits for the disk or for other servers, and is retried when those make
+//! progress. There are also two timers per session. The *idle check* ends a session that stays idle
+//! without attaching (`connect/lifecycle.rs`). The token timer renews the token with which an
+//! attached client identifies itself to its next server (`connect/tokens.rs`).
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -6,54 +11,62 @@ use std::time::Duration;
 use crate::types::id::SessionId;
 use crate::types::time::Time;
 
+/// The number of points in time, per renewal period, at which tokens are renewed.
+const TOKEN_BATCHES_PER_PERIOD: u32 = 20;
+
 /// The blocked sessions and the per-session timers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct SessionSchedule {
-    /// Sessions with something that waits for the disk or for other servers.
+    /// The sessions whose attach, requests or responses wait for the disk or for other servers.
     pub(crate) blocked: BTreeSet<SessionId>,
-    /// Sessions that may have no account yet, by the time of their idle check.
-    unattached: BTreeSet<(Time, SessionId)>,
-    /// When each live session gets a newer token.
+    /// When each idle check is due. Its session may have attached or ended since it was scheduled.
+    idle_checks: BTreeSet<(Time, SessionId)>,
+    /// When each attached session's token is due for renewal.
     pub(crate) tokens: BTreeSet<(Time, SessionId)>,
 }
 
 impl SessionSchedule {
     /// When the next idle check or token is due.
     pub(crate) fn next_deadline(&self) -> Option<Time> {
-        let token = self.tokens.first().map(|(at, _)| *at);
-        let stranger = self.unattached.first().map(|(at, _)| *at);
-        [token, stranger].into_iter().flatten().min()
+        let next_token = self.tokens.first().map(|(at, _)| *at);
+        let next_idle_check = self.idle_checks.first().map(|(at, _)| *at);
+        [next_token, next_idle_check].into_iter().flatten().min()
     }
 
-    /// Schedules the idle check of a session without an account.
+    /// Schedules the idle check of a session that has not attached.
     pub(crate) fn schedule_idle_check(&mut self, id: SessionId, at: Time) {
-        self.unattached.insert((at, id));
+        self.idle_checks.insert((at, id));
     }
 
-    /// The next session whose idle check is due.
+    /// Removes the earliest idle check if it is due, and returns its session.
     pub(crate) fn take_idle_check(&mut self, now: Time) -> Option<SessionId> {
-        take(&mut self.unattached, now)
+        take_due(&mut self.idle_checks, now)
     }
 
-    /// Schedules a session's next token. Times are rounded to a twentieth of the period, so that
-    /// 20,000 sessions cause small batches of work, not one spike or one loop iteration each.
+    /// Schedules the renewal of a session's token for about one `period` from now.
     pub(crate) fn schedule_token(&mut self, id: SessionId, now: Time, period: Duration) {
-        let step = u64::try_from(period.as_micros() / 20).unwrap_or(u64::MAX).max(1);
-        let at = (now + period).as_micros().div_ceil(step).saturating_mul(step);
-        self.tokens.insert((Time::from_micros(at), id));
+        let step_micros = period.as_micros() / u128::from(TOKEN_BATCHES_PER_PERIOD);
+        let step_micros = u64::try_from(step_micros).unwrap_or(u64::MAX).max(1);
+
+        // Round up to a multiple of the step. Thousands of sessions are then renewed in small
+        // batches, instead of all at once or each in its own iteration of the event loop.
+        let exact_micros = (now + period).as_micros();
+        let rounded_micros = exact_micros.div_ceil(step_micros).saturating_mul(step_micros);
+        self.tokens.insert((Time::from_micros(rounded_micros), id));
     }
 
-    /// The next session whose token is due.
+    /// Removes the earliest token renewal if it is due, and returns its session.
     pub(crate) fn take_token(&mut self, now: Time) -> Option<SessionId> {
-        take(&mut self.tokens, now)
+        take_due(&mut self.tokens, now)
     }
 }
 
-fn take(all: &mut BTreeSet<(Time, SessionId)>, now: Time) -> Option<SessionId> {
-    let (at, id) = all.first().copied()?;
+/// Removes the earliest of these timers if it is due, and returns its session.
+fn take_due(timers: &mut BTreeSet<(Time, SessionId)>, now: Time) -> Option<SessionId> {
+    let (at, id) = timers.first().copied()?;
     if at > now {
         return None;
     }
-    all.pop_first();
+    timers.pop_first();
     Some(id)
 }

@@ -1,13 +1,19 @@
-//! Send queue accounting and backpressure, per client and server-wide.
+//! Counts the bytes in clients' send queues, and disconnects clients if all queues together use too
+//! much memory. The queued items themselves are outside the core.
 //!
-//! A session's limits tolerate a temporarily slow client, but thousands of stalled clients could
-//! still exhaust memory, so there are also server-wide limits. When those are reached, clients
-//! above their fair share are disconnected, longest stalled first. Clients that read are therefore
-//! served whatever others do.
+//! A session's own limit tolerates a client that is slow for a while, but thousands of stalled
+//! clients could still exhaust memory. So there are two server-wide limits:
 //!
-//! A response is built for one client, so response sizes add up. A timeline entry is in memory
-//! once, however many clients it is queued for, so what counts is the traffic since the oldest
-//! unsent entry.
+//! - *Exclusive* bytes, such as responses, are queued for one session, so they add up across
+//!   sessions. Near `Limits::answers_bytes`, clients above their fair share are disconnected,
+//!   longest stalled first. Clients that read are therefore served whatever others do.
+//! - *Shared* bytes, such as timeline entries, are in memory once, however many sessions they are
+//!   queued for. A queue's *lag* is the number of shared bytes that the server has queued for
+//!   anyone since that queue's oldest item. The largest lag bounds the memory that shared items
+//!   use. A client whose lag is near `Limits::lines_bytes` is disconnected.
+//!
+//! Checking the limits takes a *scan* of all queues. Scans are infrequent, so each enforces a *low
+//! water mark* below the limit, which leaves space for the traffic until the next scan.
 
 use super::pending::PendingOutput;
 use crate::chat::Chat;
@@ -17,20 +23,21 @@ use crate::io::Severity;
 use crate::node::Node;
 use crate::types::id::SessionId;
 
-/// The total bytes queued so far, counting each item once. This is the clock by which stalled
-/// clients are detected.
+/// Running totals of the bytes that this server has queued, counting each item once. The totals
+/// only grow, so queues use them as clocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct TrafficCounters {
-    all: u64,
-    /// The part of it that was entries for more than one client.
-    entry_bytes: u64,
-    /// The value of `all` at the last scan of all queues.
-    last_scan: u64,
-    /// An upper bound on the entry bytes queued at that time.
-    waited: u64,
+    /// The exclusive and shared bytes queued so far.
+    total: u64,
+    /// The shared bytes queued so far.
+    shared: u64,
+    /// The value of `total` at the last scan.
+    total_at_scan: u64,
+    /// An upper bound on the shared bytes that the last scan left in the queues.
+    unsent_at_scan: u64,
 }
 
-/// Whether an item goes to one session or several.
+/// Whether an item goes to one session, which makes its bytes exclusive, or is shared by several.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Recipients {
     One,
@@ -44,28 +51,36 @@ impl Recipients {
 }
 
 impl TrafficCounters {
-    /// Counts an item after it was added to the queues.
+    /// Counts an item of `cost` bytes, after it was added to its recipients' queues.
     pub(crate) const fn add(&mut self, cost: usize, to: Recipients) {
-        self.all += cost as u64;
+        self.total += cost as u64;
         if matches!(to, Recipients::Several) {
-            self.entry_bytes += cost as u64;
+            self.shared += cost as u64;
         }
     }
 }
 
-/// The accounting of one session's unsent output.
+/// The byte counts of one session's send queue.
+///
+/// The lag needs the age of the oldest item, but no age is stored per item. Instead, a *mark* is
+/// set at the end of the queue. Once everything before the mark has been sent, all remaining items
+/// are newer than the mark, and a new mark is set. So the lag may be overestimated, but stays
+/// bounded for a client that keeps up, even if its queue is never empty.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct SessionQueue {
+    /// The size of all items in the queue.
     bytes: usize,
-    /// An upper bound on the bytes that are queued for this session alone.
-    alone: usize,
-    /// The value of `TrafficCounters::all` when the queue last drained or became non-empty.
-    drained_at: u64,
-    /// Everything in the queue was added after `TrafficCounters::lines` had this value.
-    oldest: u64,
-    /// Everything but the first `before_mark` bytes was added after it had this value.
-    mark: u64,
-    before_mark: usize,
+    /// An upper bound on the exclusive part of `bytes`.
+    exclusive: usize,
+    /// The value of `TrafficCounters::total` when bytes were last sent, or when the queue stopped
+    /// being empty. The lower it is, the longer the client has been stalled.
+    total_at_progress: u64,
+    /// A value that `TrafficCounters::shared` had before the oldest item was added.
+    shared_at_oldest: u64,
+    /// The value of `TrafficCounters::shared` when the mark was set.
+    shared_at_mark: u64,
+    /// The unsent bytes that precede the mark.
+    bytes_before_mark: usize,
 }
 
 impl SessionQueue {
@@ -73,122 +88,168 @@ impl SessionQueue {
         self.bytes
     }
 
+    /// Counts an item of `cost` bytes that is added to the queue. `traffic` doesn't include it yet.
     pub(crate) fn add(&mut self, traffic: TrafficCounters, cost: usize, to: Recipients) {
         if self.bytes == 0 {
-            let taken_at = traffic.all;
-            let now = traffic.entry_bytes;
-            *self = Self { drained_at: taken_at, oldest: now, mark: now, ..Self::default() };
+            // An empty queue was neither stalled nor lagging, so both are measured from now on.
+            *self = Self {
+                total_at_progress: traffic.total,
+                shared_at_oldest: traffic.shared,
+                shared_at_mark: traffic.shared,
+                ..Self::default()
+            };
         }
 
         self.bytes += cost;
         if to == Recipients::One {
-            self.alone += cost;
+            self.exclusive += cost;
         }
     }
 
-    /// Accounts for this many bytes sent, oldest first.
-    pub(crate) fn take(&mut self, traffic: TrafficCounters, bytes: usize) {
-        self.bytes = self.bytes.saturating_sub(bytes);
-        self.alone = self.alone.min(self.bytes);
-        self.drained_at = traffic.all;
-        self.before_mark = self.before_mark.saturating_sub(bytes);
-        if self.before_mark == 0 {
-            self.oldest = self.mark;
-            self.mark = traffic.entry_bytes;
-            self.before_mark = self.bytes;
+    /// Records that the queue's oldest `sent_bytes` have been sent.
+    pub(crate) fn take(&mut self, traffic: TrafficCounters, sent_bytes: usize) {
+        self.bytes = self.bytes.saturating_sub(sent_bytes);
+        // It is unknown which kind of bytes was sent, so assume that the exclusive ones remain.
+        self.exclusive = self.exclusive.min(self.bytes);
+        self.total_at_progress = traffic.total;
+
+        self.bytes_before_mark = self.bytes_before_mark.saturating_sub(sent_bytes);
+        if self.bytes_before_mark == 0 {
+            self.shared_at_oldest = self.shared_at_mark;
+            self.shared_at_mark = traffic.shared;
+            self.bytes_before_mark = self.bytes;
         }
     }
 
-    /// The bytes of entries delivered since the oldest item in the queue.
+    /// An upper bound on the shared bytes that were queued for anyone since this queue's oldest
+    /// item.
     const fn lag(&self, traffic: TrafficCounters) -> u64 {
-        if self.bytes == 0 { 0 } else { traffic.entry_bytes - self.oldest }
+        if self.bytes == 0 { 0 } else { traffic.shared - self.shared_at_oldest }
     }
 }
 
 impl PendingOutput {
-    /// An upper bound on the queued and held bytes that belong to this session alone.
-    const fn alone(&self) -> usize {
-        self.queue.alone + self.held_bytes
+    /// An upper bound on a session's exclusive bytes, including those that are held back before
+    /// they enter its queue.
+    const fn exclusive_bytes(&self) -> usize {
+        self.queue.exclusive + self.held_bytes
     }
 }
 
-/// The response bytes that may remain after stalled clients are disconnected.
-const fn answers_low_water(limits: &Limits) -> usize {
-    limits.answers_bytes / 4 * 3
+/// A session that has exclusive bytes, and so may be disconnected to free them.
+struct Candidate {
+    exclusive_bytes: usize,
+    /// A copy of its queue's field. The lowest value belongs to the longest stalled client.
+    total_at_progress: u64,
+    id: SessionId,
+}
+
+/// The low water mark of a server-wide limit: three quarters of it.
+const fn low_water(limit: usize) -> usize {
+    limit / 4 * 3
+}
+
+/// Chooses the sessions to disconnect so that at most `allowed_bytes` exclusive bytes remain, and
+/// appends them to `to_drop`.
+fn choose_stalled(
+    mut candidates: Vec<Candidate>,
+    allowed_bytes: usize,
+    to_drop: &mut Vec<SessionId>,
+) {
+    let mut remaining_bytes: usize =
+        candidates.iter().map(|candidate| candidate.exclusive_bytes).sum();
+    if remaining_bytes <= allowed_bytes {
+        return;
+    }
+
+    // `false` sorts first, so clients above their fair share come first. Within both groups, the
+    // longest stalled come first.
+    let fair_share = allowed_bytes / candidates.len();
+    candidates.sort_unstable_by_key(|candidate| {
+        let is_within_share = candidate.exclusive_bytes <= fair_share;
+        (is_within_share, candidate.total_at_progress, candidate.id)
+    });
+
+    for candidate in candidates {
+        if remaining_bytes <= allowed_bytes {
+            break;
+        }
+        remaining_bytes -= candidate.exclusive_bytes;
+        to_drop.push(candidate.id);
+    }
 }
 
 impl Sessions {
-    /// The sessions to disconnect so that the server-wide limits hold. It scans only after each
-    /// eighth of the smaller limit in traffic, which keeps the cost per item low.
-    fn overdue(&mut self, limits: &Limits) -> Vec<SessionId> {
+    /// Scans all queues if a scan is due. Returns the sessions that have to be disconnected for the
+    /// server-wide limits to hold.
+    fn scan_queues(&mut self, limits: &Limits) -> Vec<SessionId> {
+        // A scan is due when the traffic since the last one reaches an eighth of the smaller limit.
+        // That keeps the cost per item low.
         let traffic = self.traffic;
-        let step = limits.answers_bytes.min(limits.lines_bytes) as u64 / 8;
-        if traffic.all - traffic.last_scan < step {
+        let scan_interval_bytes = limits.answers_bytes.min(limits.lines_bytes) as u64 / 8;
+        if traffic.total - traffic.total_at_scan < scan_interval_bytes {
             return Vec::new();
         }
-        let lag_max = limits.lines_bytes as u64 / 4 * 3;
 
-        // Short queues pin little memory, however old their contents are.
-        let waits =
-            self.all.values().map(|session| session.pending.queue.bytes as u64).sum::<u64>();
-        self.traffic.last_scan = traffic.all;
-        self.traffic.waited = waits.min(lag_max);
+        let lag_max = low_water(limits.lines_bytes) as u64;
+        let queued_bytes: u64 =
+            self.all.values().map(|session| session.pending.queue.bytes as u64).sum();
+        self.traffic.total_at_scan = traffic.total;
+        self.traffic.unsent_at_scan = queued_bytes.min(lag_max);
 
-        let mut overdue = Vec::new();
-        let mut others = Vec::new();
-        let mut bytes = 0;
-        for (id, session) in &self.all {
-            if waits > lag_max && session.pending.queue.lag(traffic) > lag_max {
-                overdue.push(*id);
+        // Short queues use little memory, however old their contents are.
+        let does_lag_matter = queued_bytes > lag_max;
+
+        let mut to_drop = Vec::new();
+        let mut candidates = Vec::new();
+        for (&id, session) in &self.all {
+            let queue = &session.pending.queue;
+            if does_lag_matter && queue.lag(traffic) > lag_max {
+                to_drop.push(id);
                 continue;
             }
 
-            let answers = session.pending.alone();
-            if answers > 0 {
-                bytes += answers;
-                others.push((answers, session.pending.queue.drained_at, *id));
+            let exclusive_bytes = session.pending.exclusive_bytes();
+            if exclusive_bytes > 0 {
+                let total_at_progress = queue.total_at_progress;
+                candidates.push(Candidate { exclusive_bytes, total_at_progress, id });
             }
         }
 
-        if bytes > answers_low_water(limits) {
-            // Clients within their fair share go last.
-            let part = answers_low_water(limits) / others.len();
-            others
-                .sort_unstable_by_key(|(answers, taken_at, id)| (*answers <= part, *taken_at, *id));
-            for (answers, _, id) in others {
-                if bytes <= answers_low_water(limits) {
-                    break;
-                }
-                bytes -= answers;
-                overdue.push(id);
-            }
-        }
-        overdue
+        choose_stalled(candidates, low_water(limits.answers_bytes), &mut to_drop);
+        to_drop
     }
 
-    /// Upper bounds on the unsent bytes of responses and of entries, counting each entry once.
+    /// Upper bounds on the unsent bytes of all sessions: first the exclusive bytes, then the shared
+    /// ones.
     pub(crate) fn unsent_bytes(&self) -> (usize, u64) {
-        let answers = self.all.values().map(|session| session.pending.alone());
-        let lag = self.all.values().map(|session| session.pending.queue.lag(self.traffic)).max();
-        let since = self.traffic.waited + (self.traffic.all - self.traffic.last_scan);
-        (answers.sum(), lag.unwrap_or(0).min(since))
+        let exclusive: usize =
+            self.all.values().map(|session| session.pending.exclusive_bytes()).sum();
+
+        // The shared bytes have two bounds: the largest lag, and what the last scan left plus all
+        // traffic since.
+        let traffic = self.traffic;
+        let lags = self.all.values().map(|session| session.pending.queue.lag(traffic));
+        let largest_lag = lags.max().unwrap_or(0);
+        let bound_from_scan = traffic.unsent_at_scan + (traffic.total - traffic.total_at_scan);
+        (exclusive, largest_lag.min(bound_from_scan))
     }
 }
 
 impl Chat {
-    /// Enforces the server-wide queue limits.
+    /// Disconnects as many slow clients as the server-wide limits require.
     pub(crate) fn shed_slow_clients(&mut self, node: &mut Node) {
-        let overdue = self.sessions.overdue(&node.config.limits);
-        if overdue.is_empty() {
+        let to_drop = self.sessions.scan_queues(&node.config.limits);
+        if to_drop.is_empty() {
             return;
         }
 
         let message = format!(
             "disconnected {} clients that are not reading: send queues are full",
-            overdue.len()
+            to_drop.len()
         );
         node.log(Severity::Warn, message);
-        for id in overdue {
+        for id in to_drop {
             self.drop_session(node, id);
         }
     }
@@ -203,22 +264,26 @@ mod tests {
         let mut traffic = TrafficCounters::default();
         let mut queue = SessionQueue::default();
         traffic.add(1000, Recipients::Several); // before the session attached
-        let mut show = |queue: &mut SessionQueue, cost: usize| {
+        let mut enqueue_shared = |queue: &mut SessionQueue, cost: usize| {
             queue.add(traffic, cost, Recipients::Several);
             traffic.add(cost, Recipients::Several);
             traffic
         };
+
+        // The client keeps up, so the lag stays within three items.
         for _ in 0..100 {
-            let traffic = show(&mut queue, 10);
+            let traffic = enqueue_shared(&mut queue, 10);
             // The client reads everything before this item.
             queue.take(traffic, queue.bytes() - 10);
             assert!(queue.lag(traffic) <= 30, "{queue:?}");
         }
+
+        // The client stops reading, so the lag grows with each item.
         for n in 1..=5 {
-            let traffic = show(&mut queue, 10);
+            let traffic = enqueue_shared(&mut queue, 10);
             assert!((10 * n..=10 * n + 30).contains(&queue.lag(traffic)), "{queue:?}");
         }
-        let traffic = show(&mut queue, 10);
+        let traffic = enqueue_shared(&mut queue, 10);
         queue.take(traffic, usize::MAX);
         assert_eq!((queue.bytes(), queue.lag(traffic)), (0, 0));
     }
@@ -230,11 +295,15 @@ mod tests {
         queue.add(traffic, 10, Recipients::Several);
         queue.add(traffic, 5, Recipients::One);
         queue.take(traffic, 10);
-        assert_eq!((queue.bytes(), queue.alone), (5, 5));
+        assert_eq!((queue.bytes(), queue.exclusive), (5, 5));
         queue.add(traffic, 10, Recipients::Several);
         queue.take(traffic, 5);
-        assert_eq!((queue.bytes(), queue.alone), (10, 5), "it may be among what is left");
+        assert_eq!(
+            (queue.bytes(), queue.exclusive),
+            (10, 5),
+            "the exclusive item may still be queued"
+        );
         queue.take(traffic, 6);
-        assert_eq!((queue.bytes(), queue.alone), (4, 4));
+        assert_eq!((queue.bytes(), queue.exclusive), (4, 4));
     }
 }
