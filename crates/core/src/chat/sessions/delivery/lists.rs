@@ -1,7 +1,12 @@
-//! Long responses: the room list, a room's participants, and this server's status.
+//! Responses that contain long lists: their shared rate limit, this server's status, and the
+//! entries of the room list.
 //!
-//! Each requires a full scan, so all share one server-wide rate limit on entries. Each is split
-//! into items that fit a frame.
+//! Building a list, such as that of all rooms or of a room's participants, takes a full scan. So
+//! all such requests share one server-wide rate limit, which counts list entries. Handlers charge
+//! it with [`Chat::pay_list`].
+//!
+//! The status is such a list, because it has a *digest* of each room: a hash of the room's
+//! messages, which is equal on servers that show the same messages.
 
 use chatty_protocol::features::FeatureUpdate as _;
 
@@ -19,13 +24,13 @@ use crate::types::id::{RequestId, RoomId, ServerName, SessionId};
 use crate::types::time::Now;
 use crate::wire::session::{Item, LinkState, LinkStatus, RoomDigest, RoomInfo, Status};
 
-/// The status entry that combines all direct messages and non-public rooms. No room can have this
-/// name.
-const DIRECT_MESSAGES: &str = "direct messages";
+/// The name under which the status lists the combined digest of all direct conversations and all
+/// rooms that it doesn't name. No room can have this name.
+const COMBINED_DIGEST_NAME: &str = "direct messages";
 
 impl Chat {
-    /// Charges this many entries to the server-wide list limit, and refuses the request if that is
-    /// exhausted.
+    /// Charges this many entries to the server-wide rate limit for lists. Returns `false` if the
+    /// limit is exhausted, in which case the request has been refused.
     pub(crate) fn pay_list(
         &mut self,
         node: &mut Node,
@@ -34,23 +39,58 @@ impl Chat {
         request: RequestId,
         entries: usize,
     ) -> bool {
-        let taken = self.sessions.rates.lists.take(now.time, entries as u64);
-        if let Err(ms) = taken {
-            self.refuse(node, id, busy(request, "too many list requests", ms));
+        match self.sessions.rates.lists.take(now.time, entries as u64) {
+            Ok(()) => true,
+            Err(retry_ms) => {
+                self.refuse(node, id, busy(request, "too many list requests", retry_ms));
+                false
+            }
         }
-        taken.is_ok()
     }
 
+    /// Responds with this server's status. A session can request it without attaching.
     pub(crate) fn status(&mut self, node: &mut Node, now: Now, id: SessionId, request: RequestId) {
-        if !self.pay_list(node, now, id, request, self.state.sums_len()) {
+        let rooms_with_messages = self.state.sums_len();
+        let is_paid = self.pay_list(node, now, id, request, rooms_with_messages);
+        if !is_paid {
             return;
         }
 
+        let status = self.status_without_rooms(node, now, request);
+
+        // A session that has not attached is also sent the status of files and of the network.
+        let is_unattached =
+            self.sessions.all.get(&id).is_some_and(|session| matches!(session.phase, Phase::New));
+        if is_unattached && let Some(files) = file_status(&node.broadcast.files) {
+            self.answer(node, id, files.to_item());
+        }
+        if is_unattached && !status.links.is_empty() {
+            let network = network_status(node);
+            self.answer(node, id, network.to_item());
+        }
+
+        // External members must not learn even the names of public rooms. A session that has not
+        // attached could belong to one of them.
+        let may_be_external = self.state.is_external(self.sessions.account(id))
+            || (is_unattached && self.state.has_external_members());
+        let names_public_rooms = !may_be_external;
+        let digests = self.room_digests(names_public_rooms);
+
+        // Each item fits a frame, and repeats the rest of the status.
+        for (rooms, more) in split_into_chunks(digests) {
+            self.answer(node, id, Item::Status(Status { rooms, more, ..status.clone() }));
+        }
+    }
+
+    /// This server's status, with an empty list of room digests.
+    fn status_without_rooms(&self, node: &Node, now: Now, request: RequestId) -> Status {
         let me = node.config.me.clone();
-        let others =
+        let expected_peers =
             node.members().others().filter(|server| node.members().links_with(&server.name));
-        let links = others.map(|server| self.link_status(node, &server.name)).collect();
-        let status = Status {
+        let links = expected_peers.map(|server| self.link_status(node, &server.name)).collect();
+
+        // `me.slot` is this server's name, and `me.server` is the ID of its disk.
+        Status {
             request,
             server: me.slot,
             disk: me.server,
@@ -65,92 +105,90 @@ impl Chat {
             sessions: u32::try_from(self.sessions.attached()).unwrap_or(u32::MAX),
             uptime_s: now.time.since(node.started).as_secs(),
             certificate_ends_ms: node.certificate_ends_ms,
-        };
-
-        let is_new =
-            self.sessions.all.get(&id).is_some_and(|session| matches!(session.phase, Phase::New));
-        if is_new && let Some(files) = file_status(&node.broadcast.files) {
-            self.answer(node, id, files.to_item());
-        }
-
-        if is_new && !status.links.is_empty() {
-            let network = network_status(node);
-            self.answer(node, id, network.to_item());
-        }
-
-        let is_outsider = self.state.is_external(self.sessions.account(id))
-            || (is_new && self.state.has_external_members());
-        for (rooms, more) in split_into_chunks(self.room_digests(!is_outsider)) {
-            self.answer(node, id, Item::Status(Status { rooms, more, ..status.clone() }));
         }
     }
 
-    /// An 8-byte digest of each public room's timeline. All other rooms and direct conversations
-    /// share one, because anyone can request the status, and IDs can be derived from two accounts
-    /// or a name. A message in the only private room is thus indistinguishable from a direct
-    /// message.
-    fn room_digests(&self, has_names: bool) -> Vec<RoomDigest> {
-        let mut rooms = Vec::new();
-        let mut others = None;
+    /// The digests of the public rooms, sorted by name, and then one combined digest of all other
+    /// rooms and direct conversations. Without `names_public_rooms`, everything is combined.
+    ///
+    /// Anyone can request the status, and can derive a room's ID from its name or from two
+    /// accounts. So even a list by ID would reveal who is talking. In the combined digest, a
+    /// message in a private room can't be told from a direct message.
+    fn room_digests(&self, names_public_rooms: bool) -> Vec<RoomDigest> {
+        let mut digests = Vec::new();
+        let mut combined: Option<RoomChecksum> = None;
 
         // The remains of a deleted room are erased everywhere, and not compared.
-        let sums = self.state.sums().filter(|(room, _)| !self.state.is_deleted(*room));
-        for (room, RoomChecksum { messages, digest }) in sums {
-            let name =
-                self.state.name(room).filter(|_| has_names && access::is_public(&self.state, room));
-            if let Some(name) = name {
-                rooms.push(RoomDigest { room: name.to_string(), messages, digest });
+        let checksums = self.state.sums().filter(|(room, _)| !self.state.is_deleted(*room));
+        for (room, RoomChecksum { messages, digest }) in checksums {
+            if let Some(name) = self.state.name(room)
+                && names_public_rooms
+                && access::is_public(&self.state, room)
+            {
+                digests.push(RoomDigest { room: name.to_string(), messages, digest });
                 continue;
             }
 
-            let all: &mut RoomChecksum = others.get_or_insert_default();
-            all.messages = all.messages.wrapping_add(messages);
-            // Addition is order-independent, and no room's digest masks another's.
-            all.digest = all.digest.wrapping_add(digest);
+            // A sum doesn't depend on the order of the rooms, and changes if any one digest does.
+            let total = combined.get_or_insert_default();
+            total.messages = total.messages.wrapping_add(messages);
+            total.digest = total.digest.wrapping_add(digest);
         }
 
-        rooms.sort_by(|a, b| a.room.cmp(&b.room));
-        rooms.extend(others.map(|RoomChecksum { messages, digest }| RoomDigest {
-            room: DIRECT_MESSAGES.to_string(),
-            messages,
-            digest,
-        }));
-        rooms
+        digests.sort_by(|a, b| a.room.cmp(&b.room));
+        if let Some(RoomChecksum { messages, digest }) = combined {
+            digests.push(RoomDigest { room: COMBINED_DIGEST_NAME.to_string(), messages, digest });
+        }
+        digests
     }
 
+    /// The status of the link to another server. A missing link is reported as down.
     fn link_status(&self, node: &Node, server_name: &ServerName) -> LinkStatus {
-        let link = node.links.iter().find(|(_, peer)| peer.slot == *server_name).map(|(id, _)| *id);
-        let (state, rtt_micros) = link.map_or((LinkState::Down, 0), |id| node.health.link(id));
-        let behind = link.map_or(0, |id| node.broadcast.behind(id));
-        LinkStatus { server: server_name.clone(), state, rtt_micros, behind }
+        let server = server_name.clone();
+        let Some((link, _)) = node.links.iter().find(|(_, peer)| peer.slot == *server_name) else {
+            return LinkStatus { server, state: LinkState::Down, rtt_micros: 0, behind: 0 };
+        };
+
+        let (state, rtt_micros) = node.health.link(*link);
+        let behind = node.broadcast.behind(*link);
+        LinkStatus { server, state, rtt_micros, behind }
     }
 }
 
 impl RequestContext<'_> {
-    /// A room's list entry for a user with this visibility. `watching` is the number of non-members
-    /// present.
+    /// A room's entry in the room list, with as much detail as `visibility` allows. `watcher_count`
+    /// is the number of users who have the room open without being members.
+    ///
+    /// Returns `None` if the room is hidden from the user, or has no name on this server.
     pub(crate) fn room_info(
         &self,
         room: RoomId,
-        seen: DirectoryVisibility,
-        watching: usize,
+        visibility: DirectoryVisibility,
+        watcher_count: usize,
     ) -> Option<RoomInfo> {
         let state = self.state();
         let name = state.name(room)?.to_string();
-        let keep = self.node.default_retention();
-        let bare =
-            RoomInfo { id: room, name, topic: String::new(), participants: 0, messages: 0, keep };
-        match seen {
+        let default_retention = self.node.default_retention();
+        let name_only = RoomInfo {
+            id: room,
+            name,
+            topic: String::new(),
+            participants: 0,
+            messages: 0,
+            keep: default_retention,
+        };
+
+        match visibility {
             DirectoryVisibility::Nothing => None,
-            DirectoryVisibility::Name => Some(bare),
+            DirectoryVisibility::Name => Some(name_only),
             DirectoryVisibility::All => {
-                let here = state.members(room).count() + watching;
+                let participants = state.members(room).count() + watcher_count;
                 Some(RoomInfo {
                     topic: state.topic(room).to_string(),
-                    participants: u32::try_from(here).unwrap_or(u32::MAX),
+                    participants: u32::try_from(participants).unwrap_or(u32::MAX),
                     messages: state.sum(room).messages,
-                    keep: state.retention(room).unwrap_or(keep),
-                    ..bare
+                    keep: state.retention(room).unwrap_or(default_retention),
+                    ..name_only
                 })
             }
         }

@@ -1,7 +1,8 @@
-//! Sends pages of history to clients, within a size limit.
+//! Sends *pages* of history to clients. A page is a list of timeline entries, within a size limit.
 //!
-//! Each page says whether it is *complete*, which means that this server has no reason to think
-//! that it lacks messages that another server has.
+//! Each page says whether it is *complete*: this server has no reason to think that it lacks
+//! messages that another server has. The checks for that are here too. Other responses, such as
+//! search results, use them as well.
 
 use std::time::Duration;
 
@@ -13,49 +14,59 @@ use crate::types::id::{LinkId, RequestId, RoomId, SessionId};
 use crate::types::time::Now;
 use crate::wire::session::{Item, Line, LinkState, Page};
 
-/// The maximum size of a page's entries, in bytes. Older ones need another request.
+/// The maximum total size of a page's entries, in bytes. Older entries need another request.
 pub(crate) const PAGE_BYTES_MAX: usize = 512 * 1024;
 
-/// A disk write that takes this long counts as lagging, because newer events are not shown yet.
+/// While a disk write has taken this long, pages are incomplete, because events are shown only once
+/// they are on disk.
 const DISK_LAG_MAX: Duration = Duration::from_secs(1);
 
-/// A link with this round-trip time counts as lagging, because the peer's state is not known here.
+/// While a link within this site has such a long round trip, pages are incomplete, because what the
+/// peer has reported is outdated.
 const ROUND_TRIP_MAX: Duration = Duration::from_secs(1);
 
 impl Chat {
-    /// Whether this server shows everything that any server had on disk a few seconds ago. That
-    /// requires all servers to be linked and live, to have reported what they hold, and to answer
-    /// pings promptly. Nothing may be missing except what this disk is about to write, and no log
-    /// may be forked. For other sites, it is a minute instead of seconds.
+    /// Whether this server shows everything that any server had on disk a few seconds ago. For a
+    /// server at another site, it is a minute ago.
     pub(crate) fn is_complete(&self, node: &Node, now: Now) -> bool {
-        node.unreachable().is_empty() && self.has_all_of_linked(node, now)
+        node.unreachable().is_empty() && self.is_level_with_peers(node, now)
     }
 
-    /// Like [`Self::is_complete`], but only for replicated events, so a majority of the servers is
-    /// enough.
+    /// Like [`Self::is_complete`], but only for replicated events. Links to a majority are enough
+    /// for that, because every majority includes a server that has such an event.
     pub(crate) fn has_all_replicated(&self, node: &Node, now: Now) -> bool {
-        node.has_quorum() && self.has_all_of_linked(node, now)
+        node.has_quorum() && self.is_level_with_peers(node, now)
     }
 
     /// Whether this server shows everything that its linked peers had on disk a few seconds ago.
-    fn has_all_of_linked(&self, node: &Node, now: Now) -> bool {
-        let is_up = |link: &LinkId| {
+    fn is_level_with_peers(&self, node: &Node, now: Now) -> bool {
+        // Every peer must have reported which events it holds, and must still be responding.
+        let is_responsive = |link: &LinkId| {
             let (state, _) = node.health.link(*link);
-            state == LinkState::Up
-                && (node.round_trip(*link) < ROUND_TRIP_MAX || node.broadcast.is_remote(*link))
+            let is_at_other_site = node.broadcast.is_remote(*link);
+            state == LinkState::Up && (node.round_trip(*link) < ROUND_TRIP_MAX || is_at_other_site)
         };
-        let saving_since = node.broadcast.saving_since();
-        node.links.keys().all(|link| node.broadcast.has_announced(*link))
-            && node.links.keys().all(is_up)
-            && node.broadcast.missing() == 0
-            && !node.broadcast.has_forks()
-            && self.withheld.is_empty()
-            && !node.disk_failing
-            && saving_since.is_none_or(|since| now.time.since(since) < DISK_LAG_MAX)
+        let knows_what_peers_hold =
+            node.links.keys().all(|link| node.broadcast.has_announced(*link))
+                && node.links.keys().all(is_responsive);
+        if !knows_what_peers_hold {
+            return false;
+        }
+
+        // All those events must have arrived. In a forked log, peers hold other events than this
+        // server does at the same positions.
+        if node.broadcast.missing() > 0 || node.broadcast.has_forks() {
+            return false;
+        }
+
+        // What has arrived must be shown, or about to be.
+        let write_started_at = node.broadcast.saving_since();
+        let is_disk_prompt = write_started_at.is_none_or(|at| now.time.since(at) < DISK_LAG_MAX);
+        self.withheld.is_empty() && !node.disk_failing && is_disk_prompt
     }
 
-    /// Responds to a request with the newest of these entries that the session may see and that fit
-    /// in a page. `more` says that there are further entries besides these.
+    /// Responds to a request with the newest of `entries` that the session may see and that fit in
+    /// a page. `entries` are sorted oldest first, and `more` says that the read left out others.
     pub(crate) fn page(
         &mut self,
         node: &mut Node,
@@ -65,6 +76,7 @@ impl Chat {
         entries: Vec<Line>,
         more: bool,
     ) {
+        // An entry is withheld until this server knows who may read it.
         let mut entries = self.withheld.filter_visible(node, entries);
         let reader = self.sessions.account(id);
         if self.state.can_only_post(reader) {
@@ -74,7 +86,8 @@ impl Chat {
                 .retain(|entry| entry.identity().is_some_and(|message| message.account == reader));
         }
 
-        // A deleted message is read as an update, and is sent apart from the page.
+        // For a deleted message, the disk returns an update that reports the deletion. Such updates
+        // are sent ahead of the page, not in it.
         let deleted: Vec<Line> = entries.extract_if(.., |entry| entry.event.is_update()).collect();
         if self.sessions.takes_message_updates(id) {
             for update in &deleted {
@@ -83,21 +96,26 @@ impl Chat {
         }
 
         let (entries, is_cut) = newest_entries(entries);
+
+        // The client's token records what it has read, so that its next server waits for the same
+        // entries.
         self.cover_with_token(node, id, &entries);
+
         let unreachable = node.unreachable();
         let page = Page { request, lines: entries, more: more || is_cut, complete, unreachable };
         self.answer(node, id, Item::Page(page));
     }
 }
 
-/// The events that belong to this room. If a log is forked, the event at a position may be a
-/// different one.
+/// Converts events that were read by their log positions into a room's timeline entries. Events of
+/// other rooms are left out: in a forked log, a position may hold another event than expected.
 pub(crate) fn entries_in(room: RoomId, entries: Vec<Entry>) -> Vec<Line> {
     let in_room = entries.into_iter().filter(|entry| entry.event.room == room);
     in_room.map(|entry| Line { origin: entry.log.origin, event: entry.event }).collect()
 }
 
-/// The newest entries that fit a page, and whether older ones were cut off.
+/// Shortens a list, sorted oldest first, to the newest entries that fit a page. Also returns
+/// whether any were removed.
 pub(crate) fn newest_entries(mut entries: Vec<Line>) -> (Vec<Line>, bool) {
     let mut bytes = 0;
     let mut fitting = 0;
@@ -109,7 +127,7 @@ pub(crate) fn newest_entries(mut entries: Vec<Line>) -> (Vec<Line>, bool) {
         fitting += 1;
     }
 
-    let cut = entries.len() - fitting;
-    entries.drain(..cut);
-    (entries, cut > 0)
+    let excess = entries.len() - fitting;
+    entries.drain(..excess);
+    (entries, excess > 0)
 }

@@ -1,36 +1,43 @@
 //! Withholds messages until this server knows who may not read them.
 //!
 //! Logs are not ordered relative to each other. A server that is catching up may receive a message
-//! before a ban that the sender's server knew of, and would show it to the banned user. So a message
-//! *names* the *access changes* that it depends on, which are the events that may have ended someone's
-//! access ([`TrailingFields::access`](crate::types::event::TrailingFields::access)). A server that lacks
-//! one of them withholds the message. The message is still stored, forwarded and acknowledged, but it is
-//! neither shown nor counted.
+//! before a ban that the sender's server knew of, and would show it to the banned user. So a
+//! message *names* its *dependencies*: the *access changes*, such as that ban, that may have ended
+//! someone's access. They are in its
+//! [`TrailingFields::access`](crate::types::event::TrailingFields::access). A server that lacks one
+//! of them *withholds* the message. The message is still stored, forwarded and acknowledged, but it
+//! is neither shown nor counted as unread.
+//!
+//! This file has both sides: choosing what a new message names, and withholding received ones.
 //!
 //! # What a message names
 //!
-//! - A message in a private room names the room's newest access change, and every one that some server
-//!   may lack. A room with a key or a ban mask counts as private here.
-//! - Suspending or deleting an account ends its access to all rooms, and a change of the cluster's owner
-//!   ends it for rooms that the old owner never joined. These changes are stored in the cluster's own
-//!   room, and messages name them only while some server may lack them.
-//! - The same goes for *revocations*, which end tokens: a revoked device or API token, a new password, or
-//!   a guest's first password. Messages name the revocations of all accounts, because the accepting
-//!   server may not know every member of the room yet.
+//! - A message in a private room names the room's newest access change, and every one that some
+//!   server may lack. A room with a key or a ban mask counts as private here.
+//! - Suspending or deleting an account ends its access to all rooms, and a change of the cluster's
+//!   owner ends it for rooms that the old owner never joined. These changes are stored in the
+//!   cluster's own room, and messages name them only while some server may lack them.
+//! - The same goes for *revocations*, which end tokens: a revoked device or API token, a new
+//!   password, or a guest's first password. Messages name the revocations of all accounts, because
+//!   the accepting server may not know every member of the room yet.
 //! - Direct messages name suspensions and revocations too.
-//! - Edits and reactions name access changes in the same way. While one is withheld, its message is
-//!   shown without any of its annotations.
+//! - A list that is too long for a message is written to a *checkpoint*, an event that messages
+//!   name instead (see `checkpoints.rs`).
+//! - Edits and reactions name access changes in the same way. They reach clients as *updates*,
+//!   which are timeline entries that have all of a message's annotations. While an update is
+//!   withheld, its message is shown without any annotations.
 //!
 //! # Waiting and release
 //!
 //! All later entries of a log wait behind a withheld one, because a client takes an entry as proof
-//! that it has the earlier ones. This is cheap: the server that wrote the message has everything that
-//! it names, and forwards those events. Only entries of a crashed server, whose log has ended, wait long.
+//! that it has the earlier ones. The wait is usually short: the server that wrote the message has
+//! everything that it names, and forwards those events. Only entries of a crashed server, whose log
+//! has ended, wait long.
 //!
-//! A message is released when everything it names has arrived. It is also released when all servers
-//! have been linked for a while and none has the missing change, which then removed nobody. A restart
-//! forgets what was withheld, so each entry that is read from disk is checked, and withheld from then on
-//! if necessary.
+//! A message is *released* when everything it names has arrived. It is also released when all
+//! servers have been linked for a while and none has the missing change. That change is *lost*, and
+//! so removed nobody. A restart forgets what was withheld, so each entry that is read from disk is
+//! checked, and withheld from then on if necessary.
 //!
 //! A message counts as replicated only together with everything it names. Otherwise losing a few
 //! disks could leave it only on servers that cannot show it.
@@ -57,72 +64,91 @@ use crate::types::time::{Key, Now, Time};
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
 
-/// The maximum number of withheld entries. Beyond it only their rooms are remembered, to be reread
-/// later.
+/// The maximum number of withheld entries in memory. Of further ones only the room is remembered,
+/// which clients later read again.
 const ENTRIES_MAX: usize = 10_000;
-/// The maximum number of rooms whose latest access changes are cached. For others they are looked
-/// up on the next message.
-const ROOMS_MAX: usize = 4096;
+/// The maximum number of rooms whose last access changes are cached. Those of another room are
+/// looked up when a message needs them.
+const CACHED_ROOMS_MAX: usize = 4096;
 /// A change that no server has after all were linked this long is lost. Servers report what they
 /// hold within a second.
 const LOST_AFTER: Duration = Duration::from_secs(10);
 /// The maximum number of local messages waiting for their dependencies to replicate. Beyond it,
 /// messages are acknowledged without waiting.
-const OWN_MAX: usize = 4096;
+const OWN_MESSAGES_MAX: usize = 4096;
 
 /// The withheld entries, and the access changes that new messages must name.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Withheld {
     /// The withheld entries, by log and position.
-    logs: BTreeMap<Log, BTreeMap<Position, WithheldEntry>>,
-    /// The total number of withheld entries.
+    by_log: BTreeMap<Log, BTreeMap<Position, WithheldEntry>>,
+    /// The total number of entries in `by_log`.
     entry_count: usize,
-    /// Rooms with withheld entries that did not fit, and the lowest key of those.
+    /// The rooms with withheld entries that did not fit in `by_log`, each with the lowest such key.
     overflow: BTreeMap<RoomId, Key>,
     /// Access changes that are on disk but still being applied.
     applying: BTreeSet<EventId>,
     /// The last result of [`Self::shown`], so that all clients share one copy.
     shown_cache: Option<ShownCache>,
-    /// Events that no server has any more.
+    /// The lost access changes. Each stands for its predecessors in the same log too.
     lost: Vector,
     /// The start of the current period in which all servers are linked, none has an event that this
     /// one lacks, and no entry is newly withheld.
     converged_since: Option<Time>,
-    /// Each log's last access change per room. [`RoomId::cluster`] stands for all rooms.
-    changes: BTreeMap<RoomId, BTreeMap<Log, Key>>,
+    /// A cache of rooms' last access change in each log. The changes that affect all rooms are
+    /// under [`RoomId::cluster`].
+    last_changes: BTreeMap<RoomId, BTreeMap<Log, Key>>,
     /// The last revocation in each log.
     revocations: BTreeMap<Log, Key>,
     checkpoints: Checkpoints,
-    /// The messages in this server's log whose dependencies are not all replicated yet. Each is given by its
-    /// sequence number and those dependencies.
-    own: VecDeque<(u64, Vec<EventId>)>,
+    /// The messages in this server's log that wait for their dependencies to replicate, oldest
+    /// first.
+    own_messages: VecDeque<OwnMessage>,
 }
 
-/// The vector for clients, and the durable vector that it was derived from.
+/// A result of [`Withheld::shown`], and the argument that it was derived from.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct ShownCache {
     durable: Arc<Vector>,
     shown: Arc<Vector>,
 }
 
-/// An entry's sequence number, and whether it is the last entry with that number. A reply shares its
-/// number with the update of its thread, and sorts after that update.
-type Position = (u64, bool);
+/// A message that this server has written.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct OwnMessage {
+    /// The message's sequence number in this server's log.
+    seq: u64,
+    dependencies: Vec<EventId>,
+}
+
+/// An entry's position among the entries of its log.
+///
+/// One event can produce two entries. For example, a reply also updates the reply count of its
+/// thread's first message. That extra update has the kind [`SECOND_UPDATE`], and is delivered
+/// before the event's main entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+struct Position {
+    /// The event's sequence number.
+    seq: u64,
+    /// Whether this is the event's main entry. `false` sorts first.
+    is_main: bool,
+}
 
 fn position_of(entry: &Line) -> Position {
-    (entry.event.seq, entry.event.kind != SECOND_UPDATE)
+    Position { seq: entry.event.seq, is_main: entry.event.kind != SECOND_UPDATE }
 }
 
 /// A withheld entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct WithheldEntry {
     entry: Line,
-    /// Its previous position, if it moved.
-    from: Option<Key>,
+    /// The message's previous key, if this entry is an earlier copy that moves it in its timeline.
+    moved_from: Option<Key>,
 }
 
-/// Whether an event may revoke a user's read access to a room.
-fn changes_access(event: &Event) -> bool {
+/// Whether an event may be an access change. Any write to a register may be one. Annotations are
+/// `Change` events too, but never affect access.
+fn may_change_access(event: &Event) -> bool {
     matches!(event.kind, Change::KIND | Kick::KIND | Leave::KIND) && event.annotation().is_none()
 }
 
@@ -136,7 +162,7 @@ impl Withheld {
         withheld
     }
 
-    /// Remembers a write if it ends tokens.
+    /// Remembers a write to a register if it is the newest revocation in its log.
     fn note_revocation(&mut self, register: &RegisterKey, value: &Register) {
         if let Some(Revocation::Tokens(key)) = Revocation::of(register, value)
             && !bug!(RevocationUnnamed)
@@ -146,8 +172,9 @@ impl Withheld {
         }
     }
 
+    /// Whether no entry is withheld.
     pub(crate) fn is_empty(&self) -> bool {
-        self.logs.is_empty() && self.overflow.is_empty()
+        self.by_log.is_empty() && self.overflow.is_empty()
     }
 
     /// The access changes that are no longer waited for, because no server has them.
@@ -157,16 +184,17 @@ impl Withheld {
 
     /// Whether an entry is withheld, even if it was not stored because of [`ENTRIES_MAX`].
     pub(crate) fn has(&self, node: &Node, entry: &Line) -> bool {
-        let entries = self.logs.get(&entry.key().event().log);
+        let entries = self.by_log.get(&entry.key().event().log);
         let is_stored = entries.is_some_and(|entries| entries.contains_key(&position_of(entry)));
-        is_stored || (!self.overflow.is_empty() && self.lacks(node, entry))
+        is_stored || (!self.overflow.is_empty() && self.lacks_dependency(node, entry))
     }
 
-    /// Starts applying a persisted batch. Its access changes count once the whole batch is applied.
+    /// Notes the access changes in a batch that has reached the disk and is about to be applied.
+    /// They take effect in [`Self::end_batch`].
     pub(crate) fn begin_batch(&mut self, batch: &Batch) {
-        for entry in batch.entries.iter().filter(|entry| changes_access(&entry.event)) {
+        for entry in batch.entries.iter().filter(|entry| may_change_access(&entry.event)) {
             self.applying.insert(entry.event.id(entry.log));
-            self.changes.remove(&entry.event.room);
+            self.last_changes.remove(&entry.event.room);
             if let Some((register, value)) = write_of(entry.log, &entry.event) {
                 self.note_revocation(&register, &value);
                 self.checkpoints.note(&register, &value);
@@ -180,23 +208,24 @@ impl Withheld {
         self.applying.clear();
     }
 
-    /// Whether an entry names a change that is not in effect here yet.
-    fn lacks(&self, node: &Node, entry: &Line) -> bool {
+    /// Whether an entry names an access change that this server still waits for.
+    fn lacks_dependency(&self, node: &Node, entry: &Line) -> bool {
         !self.has_all(node, &entry.event.access_dependencies())
     }
 
-    /// Whether these annotations can be shown.
+    /// Whether a message's annotations can be shown, because nothing that they name is missing.
     pub(crate) fn allows(&self, node: &Node, annotations: &Annotations) -> bool {
         annotations.access.as_ref().is_none_or(|(_, access)| self.has_all(node, access))
     }
 
-    /// Whether these access changes are in effect here.
+    /// Whether each of these access changes is in effect here or lost.
     pub(crate) fn has_all(&self, node: &Node, access: &[EventId]) -> bool {
         access.iter().all(|change| !self.must_wait_for(node, *change)) || bug!(WithheldShown)
     }
 
     /// Whether an access change is neither in effect here nor lost.
     fn must_wait_for(&self, node: &Node, change: EventId) -> bool {
+        // A checkpoint is incomplete until everything that it names is on disk too.
         let is_durable =
             node.broadcast.durable().covers(change) && !self.checkpoints.is_incomplete(change);
         let is_in_effect = is_durable && (!self.applying.contains(&change) || bug!(BanTakenInLate));
@@ -205,42 +234,49 @@ impl Withheld {
 
     /// The position of a log's first withheld entry.
     fn first_position(&self, log: Log) -> Option<Position> {
-        self.logs.get(&log)?.keys().next().copied()
+        self.by_log.get(&log)?.keys().next().copied()
     }
 
-    /// Withholds an entry if it cannot be shown yet, and returns whether it did.
-    pub(crate) fn withhold(&mut self, node: &Node, entry: &Line, from: Option<Key>) -> bool {
-        let first = self.first_position(entry.key().event().log);
-        let is_behind_withheld = first.is_some_and(|first| first < position_of(entry));
-        if entry.event.is_update() && !is_behind_withheld && self.withhold_annotations(node, entry)
-        {
-            return true;
+    /// Withholds an entry if it cannot be shown yet, and returns whether it did. `moved_from` is
+    /// the message's previous key, if the entry moves it in its timeline.
+    pub(crate) fn withhold(&mut self, node: &Node, entry: &Line, moved_from: Option<Key>) -> bool {
+        let first_withheld = self.first_position(entry.key().event().log);
+        let is_behind_withheld = first_withheld.is_some_and(|first| first < position_of(entry));
+
+        // An update shows nothing but annotations, so withholding those withholds the update.
+        if entry.event.is_update() && !is_behind_withheld {
+            let are_annotations_withheld = self.withhold_annotations(node, entry);
+            if are_annotations_withheld {
+                return true;
+            }
         }
 
+        // An entry that lacks nothing itself keeps its place in the log only while there is space.
         let has_space = self.entry_count < ENTRIES_MAX;
-        let must_wait = self.lacks(node, entry) || (is_behind_withheld && has_space);
+        let must_wait = self.lacks_dependency(node, entry) || (is_behind_withheld && has_space);
         if must_wait {
-            self.put(entry, from);
+            self.store(entry, moved_from);
         }
         must_wait
     }
 
-    /// If an entry lacks nothing itself but its annotations do, withholds those and returns true.
-    /// They wait in the log of the annotation that named the change, so that the entry's own log is
-    /// not held up.
+    /// If only an entry's annotations lack a dependency, withholds them as a separate update.
+    /// Returns whether that is the case.
     fn withhold_annotations(&mut self, node: &Node, entry: &Line) -> bool {
-        let (annotations, own_access) = entry.event.annotations_and_access();
+        let (annotations, entry_dependencies) = entry.event.annotations_and_access();
         let Some(annotations) = annotations else { return false };
         let Some(message) = entry.event.subject() else { return false };
-        let Some((key, _)) = &annotations.access else { return false };
-        if self.allows(node, &annotations) || !self.has_all(node, &own_access) {
+        // This is the key of the annotation that last added a dependency.
+        let Some((annotation_key, _)) = annotations.access else { return false };
+        if self.allows(node, &annotations) || !self.has_all(node, &entry_dependencies) {
             return false;
         }
 
+        // The update waits in that annotation's log, so that the entry's own log is not held up.
         if !self.holds_update_of(message) {
-            let key = *key;
-            let event = MessageUpdate::new(message, annotations).to_event(SECOND_UPDATE, key);
-            self.put(&Line { origin: key.origin, event }, None);
+            let update = MessageUpdate::new(message, annotations);
+            let event = update.to_event(SECOND_UPDATE, annotation_key);
+            self.store(&Line { origin: annotation_key.origin, event }, None);
         }
         true
     }
@@ -248,29 +284,31 @@ impl Withheld {
     /// Whether an update of this message is already withheld.
     fn holds_update_of(&self, message: Identity) -> bool {
         let mut events =
-            self.logs.values().flat_map(BTreeMap::values).map(|held| &held.entry.event);
+            self.by_log.values().flat_map(BTreeMap::values).map(|held| &held.entry.event);
         events.any(|event| event.is_update() && event.subject() == Some(message))
     }
 
-    /// Applies the annotations that `current` has for the withheld entries.
+    /// Brings the withheld entries up to date. `current` returns a message's new annotations, or
+    /// `None` to leave the message as it is.
     pub(crate) fn refresh<'a>(&mut self, current: impl Fn(&Identity) -> Option<&'a Annotations>) {
-        for held in self.logs.values_mut().flat_map(BTreeMap::values_mut) {
+        for held in self.by_log.values_mut().flat_map(BTreeMap::values_mut) {
             held.entry.refresh(&current);
         }
     }
 
-    /// Stores a withheld entry. Beyond [`ENTRIES_MAX`], it only records from where the room must be reread.
-    fn put(&mut self, entry: &Line, from: Option<Key>) {
+    /// Stores a withheld entry. Beyond [`ENTRIES_MAX`], this only records the key from which the
+    /// room must be read again.
+    fn store(&mut self, entry: &Line, moved_from: Option<Key>) {
         let key = entry.key();
         if self.entry_count >= ENTRIES_MAX {
-            let since = self.overflow.entry(entry.event.room).or_insert(key);
-            *since = key.min(*since);
+            let lowest_key = self.overflow.entry(entry.event.room).or_insert(key);
+            *lowest_key = key.min(*lowest_key);
             return;
         }
 
-        let entries = self.logs.entry(key.event().log).or_default();
+        let entries = self.by_log.entry(key.event().log).or_default();
         if let Entry::Vacant(vacant) = entries.entry(position_of(entry)) {
-            vacant.insert(WithheldEntry { entry: entry.clone(), from });
+            vacant.insert(WithheldEntry { entry: entry.clone(), moved_from });
             self.entry_count += 1;
             self.converged_since = None;
             self.shown_cache = None;
@@ -280,23 +318,24 @@ impl Withheld {
     /// Filters entries read from disk down to those that can be shown, and withholds the rest.
     pub(crate) fn filter_visible(&mut self, node: &Node, mut entries: Vec<Line>) -> Vec<Line> {
         entries.retain_mut(|entry| {
-            if self.withhold_annotations(node, entry) {
+            let are_annotations_withheld = self.withhold_annotations(node, entry);
+            if are_annotations_withheld {
                 entry.event = Arc::new(entry.event.with_annotations_withheld());
             }
 
-            let must_wait = self.lacks(node, entry) && !bug!(WithheldRead);
+            let must_wait = self.lacks_dependency(node, entry) && !bug!(WithheldRead);
             if must_wait {
-                self.put(entry, None);
+                self.store(entry, None);
             }
             !must_wait
         });
         entries
     }
 
-    /// The vector that clients can be told they have: the durable one, up to each log's first
-    /// withheld entry.
+    /// The vector of the events that clients can have been shown. This is `durable`, the events on
+    /// this server's disk, with each log ending just before its first withheld entry.
     pub(crate) fn shown(&mut self, durable: &Arc<Vector>) -> Arc<Vector> {
-        if self.logs.is_empty() {
+        if self.by_log.is_empty() {
             return Arc::clone(durable);
         }
         if let Some(cache) = &self.shown_cache
@@ -306,7 +345,7 @@ impl Withheld {
         }
 
         let shown_logs = durable.iter().map(|(log, upto)| {
-            let first_withheld = self.first_position(log).map_or(u64::MAX, |(seq, _)| seq);
+            let first_withheld = self.first_position(log).map_or(u64::MAX, |first| first.seq);
             (log, upto.min(first_withheld.saturating_sub(1)))
         });
         let shown: Arc<Vector> = Arc::new(shown_logs.collect());
@@ -315,7 +354,8 @@ impl Withheld {
         shown
     }
 
-    /// Updates `converged_since`, and returns whether the changes that are still missing count as lost.
+    /// Updates `converged_since`, and returns whether the changes that are still missing count as
+    /// lost.
     fn track_convergence(&mut self, node: &Node, now: Now) -> bool {
         if !node.is_fully_synced() {
             self.converged_since = None;
@@ -332,7 +372,8 @@ impl Withheld {
         let durable = node.broadcast.durable();
         let lost = &mut self.lost;
         let mut ready = Vec::new();
-        for entries in self.logs.values_mut() {
+        for entries in self.by_log.values_mut() {
+            // Release each log's entries from the front, until one still has to wait.
             while let Some(first) = entries.first_entry() {
                 let mut missing = first.get().entry.event.access_dependencies();
                 missing.retain(|event| {
@@ -344,6 +385,7 @@ impl Withheld {
                     break;
                 }
 
+                // Whatever is still missing at this point is lost.
                 for event in missing {
                     lost.raise(event.log, event.seq);
                 }
@@ -352,26 +394,29 @@ impl Withheld {
             }
         }
 
-        self.logs.retain(|_, entries| !entries.is_empty());
+        self.by_log.retain(|_, entries| !entries.is_empty());
         if !ready.is_empty() {
             self.shown_cache = None;
         }
         ready
     }
 
-    /// The changes that a new message has to name. `room` is `None` for a direct message.
+    /// The access changes that a new message has to name. `room` is `None` for a direct message.
+    /// If there are too many, this writes a checkpoint.
     pub(crate) fn newest_changes(
         &mut self,
         state: &ReplicatedState,
         node: &mut Node,
         room: Option<RoomId>,
     ) -> Vec<EventId> {
-        // Changes in this server's log need no naming: whoever has the message also has its predecessors there.
-        let own = node.own_log();
-        self.newest_changes_except(state, node, room, Some(own))
+        // Changes in this server's log need no naming: whoever has the message also has its
+        // predecessors there.
+        let own_log = node.own_log();
+        self.newest_changes_except(state, node, room, Some(own_log))
     }
 
-    /// Like [`Self::newest_changes`], omitting the changes in the log `implied`.
+    /// Like [`Self::newest_changes`], but the caller chooses the log whose changes are `implied`
+    /// and so left out. With `None`, the changes in all logs are named.
     pub(crate) fn newest_changes_except(
         &mut self,
         state: &ReplicatedState,
@@ -385,31 +430,35 @@ impl Withheld {
         }
 
         let mut changes = match room {
-            Some(room) => self.changes_elsewhere(state, implied, room),
+            Some(room) => self.last_changes_in(state, implied, room),
             None => Vec::new(),
         };
         let newest_in_room = changes.iter().max().copied();
         if !bug!(SuspensionUnnamed) {
-            changes.extend(self.changes_elsewhere(state, implied, RoomId::cluster()));
+            changes.extend(self.last_changes_in(state, implied, RoomId::cluster()));
         }
+
+        // The room's newest change is always named, and the others while a server may lack them.
         changes.retain(|key| Some(*key) == newest_in_room || !is_everywhere(node, key.event()));
         changes.sort_unstable_by_key(|key| Reverse(*key));
 
-        // Revocations come last, so that those of unrelated accounts never displace a change of this room.
+        // A list that is too long may lose its end. So revocations come last, and those of
+        // unrelated accounts never displace a change of this room.
         let revocations = self.revocations_to_name(node, implied, &changes);
         changes.extend(revocations);
 
         let events: Vec<_> = changes.into_iter().map(Key::event).collect();
         if events.len() > ACCESS_MAX {
-            // The list is about to be shortened to a checkpoint. The message counts as replicated only together
-            // with everything that the checkpoint names.
+            // The list is about to be shortened to a checkpoint. The message counts as replicated
+            // only together with everything that the checkpoint names.
             self.record_own(node, node.broadcast.next_seq(), events.clone());
         }
         let now = node.last_tick();
         self.checkpoints.shorten(node, now, events)
     }
 
-    /// The revocations that a new message has to name in addition to the changes `named`, newest first.
+    /// The revocations that a new message has to name in addition to the changes `named`, newest
+    /// first. Those in the log `implied` are left out.
     fn revocations_to_name(&self, node: &Node, implied: Option<Log>, named: &[Key]) -> Vec<Key> {
         let mut revocations = Vec::new();
         for key in self.revocations.values() {
@@ -430,54 +479,62 @@ impl Withheld {
         revocations
     }
 
-    /// Each log's last access change in a room, except for the log `implied`.
-    fn changes_elsewhere(
+    /// Each log's last access change in a room, except for the log `implied`. Caches the room.
+    fn last_changes_in(
         &mut self,
         state: &ReplicatedState,
         implied: Option<Log>,
         room: RoomId,
     ) -> Vec<Key> {
-        if self.changes.len() >= ROOMS_MAX && !self.changes.contains_key(&room) {
-            self.changes.pop_first();
+        if self.last_changes.len() >= CACHED_ROOMS_MAX && !self.last_changes.contains_key(&room) {
+            // Evict an arbitrary room.
+            self.last_changes.pop_first();
         }
 
-        let changes = self.changes.entry(room).or_insert_with(|| state.access_changes(room));
+        let changes = self.last_changes.entry(room).or_insert_with(|| state.access_changes(room));
         changes.iter().filter(|(log, _)| Some(**log) != implied).map(|(_, key)| *key).collect()
     }
 
-    /// Records the dependencies of a message in this server's log.
-    pub(crate) fn record_own(&mut self, node: &Node, seq: u64, access: Vec<EventId>) {
-        if !is_replicated(node, &access) && self.own.len() < OWN_MAX {
-            self.own.push_back((seq, access));
+    /// Records the dependencies of the message with this sequence number in this server's log, so
+    /// that it is not reported as replicated before they are.
+    pub(crate) fn record_own(&mut self, node: &Node, seq: u64, dependencies: Vec<EventId>) {
+        if !is_replicated(node, &dependencies) && self.own_messages.len() < OWN_MESSAGES_MAX {
+            self.own_messages.push_back(OwnMessage { seq, dependencies });
         }
     }
 
-    /// Given that this server's log is replicated up to `upto`, how far it is replicated together
-    /// with all dependencies.
+    /// Given that this server's log is replicated up to the sequence number `upto`, returns how far
+    /// it is replicated together with all dependencies. Forgets the messages that no longer wait.
     pub(crate) fn replicated_with_dependencies(&mut self, node: &Node, upto: u64) -> u64 {
-        while let Some((seq, access)) = self.own.front() {
-            if !is_replicated(node, access) {
-                return upto.min(seq.saturating_sub(1));
+        while let Some(oldest) = self.own_messages.front() {
+            if !is_replicated(node, &oldest.dependencies) {
+                return upto.min(oldest.seq.saturating_sub(1));
             }
-            self.own.pop_front();
+            self.own_messages.pop_front();
         }
         upto
     }
 
+    /// Panics if the state is inconsistent or exceeds its bounds, or if a batch was not completed.
+    /// The messages call a withheld entry a "line that waits".
     pub(crate) fn assert_invariants(&self) {
-        let count: usize = self.logs.values().map(BTreeMap::len).sum();
+        let count: usize = self.by_log.values().map(BTreeMap::len).sum();
         assert_eq!(count, self.entry_count, "lines that wait are counted");
         assert!(count <= ENTRIES_MAX, "lines that wait over their bound");
         assert!(
-            self.logs.values().all(|entries| !entries.is_empty()),
+            self.by_log.values().all(|entries| !entries.is_empty()),
             "a log that waits has a line"
         );
-        assert!(self.changes.len() <= ROOMS_MAX, "changes of rooms over their bound");
-        assert!(self.own.len() <= OWN_MAX, "own lines that wait over their bound");
+        assert!(self.last_changes.len() <= CACHED_ROOMS_MAX, "changes of rooms over their bound");
+        assert!(
+            self.own_messages.len() <= OWN_MESSAGES_MAX,
+            "own lines that wait over their bound"
+        );
         assert!(self.applying.is_empty(), "what came is taken in");
     }
 }
 
+/// Whether all these events are on the disks of a majority.
 fn is_replicated(node: &Node, events: &[EventId]) -> bool {
     events.iter().all(|event| node.broadcast.replicated_upto(event.log) >= event.seq)
 }
@@ -496,17 +553,21 @@ impl Chat {
         }
 
         let mut has_released = false;
-        for WithheldEntry { entry, from } in self.withheld.take_ready(node, now) {
+        for WithheldEntry { entry, moved_from } in self.withheld.take_ready(node, now) {
             let room = entry.event.room;
             self.on_update_released(&entry);
-            self.show_released(node, now, entry, from);
+            self.show_released(node, now, entry, moved_from);
             has_released = true;
+
+            // The room's unread counts left the entry out. Reload the cached history that they come
+            // from, and update the clients' conversation lists.
             self.tails.invalidate(room);
             self.changed(now, room);
         }
 
-        // The entries beyond `ENTRIES_MAX` were not stored, so clients have to refetch their rooms.
-        if self.withheld.logs.is_empty() {
+        // The entries beyond `ENTRIES_MAX` were not stored. Once no other entry waits, clients are
+        // told of a gap in each affected room, which they then read again.
+        if self.withheld.by_log.is_empty() {
             for (room, since) in std::mem::take(&mut self.withheld.overflow) {
                 for id in self.sessions_in(room) {
                     self.send_gap(node, id, room, since);
@@ -517,7 +578,8 @@ impl Chat {
             }
         }
 
-        // Activity leaves out everything behind a withheld entry, in any room.
+        // A user's Activity, the list of their mentions and threads, leaves out everything behind a
+        // withheld entry, in any room. So it may have changed in all rooms, which `None` means.
         if has_released {
             self.activity.changed_for_all(None);
         }
@@ -554,7 +616,7 @@ mod tests {
         let durable = Arc::new([(LOG, 9)].into_iter().collect());
         let mut shown = Vec::new();
         for seq in [5, 3] {
-            withheld.put(&timeline_entry(seq, Vec::new()), None);
+            withheld.store(&timeline_entry(seq, Vec::new()), None);
             let [one, other] = [withheld.shown(&durable), withheld.shown(&durable)];
             assert!(Arc::ptr_eq(&one, &other));
             shown.push(one.upto(LOG));
@@ -568,7 +630,7 @@ mod tests {
     }
 
     /// A message with these dependencies.
-    fn names(access: Vec<EventId>) -> Line {
+    fn message_naming(access: Vec<EventId>) -> Line {
         let body = Body::Msg(Msg { nick: "zoe".into(), text: "he is gone".into() });
         let trailing_fields = TrailingFields { access, ..TrailingFields::default() };
         timeline_entry(5, [body.encode(), trailing_fields.encode()].concat())
@@ -580,13 +642,19 @@ mod tests {
         let ban = EventId { log: LOG, seq: 4 };
         let mut full = Withheld { entry_count: ENTRIES_MAX, ..Withheld::default() };
         // An earlier entry of its log is withheld.
-        full.logs.insert(
+        full.by_log.insert(
             LOG,
-            [((3, true), WithheldEntry { entry: names(vec![ban]), from: None })].into(),
+            [(
+                Position { seq: 3, is_main: true },
+                WithheldEntry { entry: message_naming(vec![ban]), moved_from: None },
+            )]
+            .into(),
         );
+
+        // Offers an entry, and returns what `withhold` and then `has` say about it.
         let mut waits = |entry: Line| [full.withhold(&node, &entry, None), full.has(&node, &entry)];
-        assert_eq!(waits(names(vec![ban])), [true; 2]);
-        assert_eq!(waits(names(Vec::new())), [false; 2]);
+        assert_eq!(waits(message_naming(vec![ban])), [true; 2]);
+        assert_eq!(waits(message_naming(Vec::new())), [false; 2]);
     }
 
     #[test]
@@ -594,8 +662,8 @@ mod tests {
         let (node, now) = node();
         let mut withheld = Withheld::default();
         let [ban, kick] = [8, 9].map(|n| EventId { log: Log::of(Origin::new(n)), seq: 1 });
-        withheld.put(&names(vec![ban]), None);
-        withheld.put(&Line { origin: Origin::new(2), ..names(vec![kick]) }, None);
+        withheld.store(&message_naming(vec![ban]), None);
+        withheld.store(&Line { origin: Origin::new(2), ..message_naming(vec![kick]) }, None);
         let durable = Arc::new([(LOG, 9)].into_iter().collect());
         assert_eq!(withheld.shown(&durable).upto(LOG), 4);
         withheld.lost.raise(ban.log, ban.seq);
@@ -608,19 +676,23 @@ mod tests {
         let (mut node, _) = node();
         let mut withheld = Withheld::default();
         let mut state = ReplicatedState::default();
+
+        // Make a room private, so that its messages name access changes.
         let room = RoomId::new(u128::MAX);
         let value =
             postcard::to_allocvec(&crate::chat::features::room::policy::Door::Invited).unwrap();
         let key = Key::MIN;
         let merge = Merge::Last;
         let by = AccountId::new(1);
-        let closed = Register::Feature { key, merge, value, by };
-        state.write_for_tests(RegisterKey::Feature(registers::ROOM, room, 1), closed);
-        withheld.changes =
-            (0..).take(ROOMS_MAX).map(|n| (RoomId::new(n), BTreeMap::new())).collect();
+        let private_policy = Register::Feature { key, merge, value, by };
+        state.write_for_tests(RegisterKey::Feature(registers::ROOM, room, 1), private_policy);
+
+        // Fill the cache with other rooms.
+        withheld.last_changes =
+            (0..).take(CACHED_ROOMS_MAX).map(|n| (RoomId::new(n), BTreeMap::new())).collect();
         withheld.newest_changes(&state, &mut node, Some(room));
         withheld.assert_invariants();
-        assert!(withheld.changes.contains_key(&room));
+        assert!(withheld.last_changes.contains_key(&room));
     }
 
     #[test]
@@ -628,9 +700,9 @@ mod tests {
         let (node, _) = node();
         let mut withheld = Withheld::default();
         let ban = EventId { log: LOG, seq: 4 };
-        (0..).take(OWN_MAX + 1).for_each(|seq| withheld.record_own(&node, seq, vec![ban]));
+        (0..).take(OWN_MESSAGES_MAX + 1).for_each(|seq| withheld.record_own(&node, seq, vec![ban]));
         withheld.assert_invariants();
-        assert_eq!(withheld.own.len(), OWN_MAX);
+        assert_eq!(withheld.own_messages.len(), OWN_MESSAGES_MAX);
     }
 
     #[test]
