@@ -1,11 +1,21 @@
-//! Gateway sessions, which serve clients that keep no state, and the visitors who use them.
+//! Gateway sessions, and the visitors who use them.
+//!
+//! A *gateway session* serves a client that keeps no state, such as an IRC client. The server does
+//! for it what other clients do themselves: it opens the user's rooms, remembers which messages the
+//! device has received, and reports what other users do. A *visitor* is a user who connects that
+//! way without an account. A visitor's name and memberships are kept only in memory, and end with
+//! their connection.
+//!
+//! This file has the shared state, [`Gateways`], and the [`GatewayContext`] to which most of these
+//! modules add methods:
 //!
 //! - `session.rs`: a gateway session's attach, synchronization and end
 //! - `replay.rs`: what a returning device missed
 //! - `visitors.rs`: what local visitors do, and the records of all visitors
-//! - `succession.rs`: passing on the rooms of visitors who are gone
-//! - `notices.rs`: what servers tell each other about visitors, in order with their logs
-//! - `barrier.rs`: waiting until the linked servers have delivered what this one has sent
+//! - `succession.rs`: passing on the rooms whose founder was a visitor and is gone
+//! - `notices.rs`: *notices*, in which servers tell each other about visitors and barriers
+//! - `barrier.rs`: *barriers*, at which a session waits until its effects have reached the linked
+//!   servers
 //! - `users.rs`: profiles, who is online, and who had a name before
 //! - `activity.rs`: the updates about users that gateway sessions receive
 
@@ -38,26 +48,31 @@ use visitors::Homes;
 /// The state that a server's gateway sessions share.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Gateways {
-    /// The gateway sessions that have been welcomed.
+    /// The gateway sessions that have been sent their `Welcome`.
     sessions: BTreeSet<SessionId>,
-    /// The folded names that they watch.
+    /// The nicknames that sessions watch, case-folded, each with a watching session. That session
+    /// is told when the name's holder comes online, goes offline or changes.
     watchers: BTreeSet<(String, SessionId)>,
+    /// The users' profiles, online status and former names.
     pub(crate) users: Users,
+    /// Where each visitor is connected.
     homes: Homes,
+    /// The received notices that are not applied yet.
     inboxes: Inboxes,
     barriers: Barriers,
-    /// Rooms whose transfer to a successor is being written.
+    /// The rooms whose transfer to a new founder is being written.
     transferring: BTreeSet<RoomId>,
 }
 
 impl Gateways {
+    /// The earliest time at which [`GatewayContext::poll`] has to give up waiting for something.
     pub(crate) fn next_deadline(&self) -> Option<Time> {
-        let parts = [
+        let deadlines = [
             self.homes.next_deadline(),
             self.inboxes.next_deadline(),
             self.barriers.next_deadline(),
         ];
-        parts.into_iter().flatten().min()
+        deadlines.into_iter().flatten().min()
     }
 }
 
@@ -73,30 +88,39 @@ impl<'a> GatewayContext<'a> {
         Self { chat, node, now }
     }
 
-    /// Does everything that is due. It runs at the end of each tick, before presence and ephemeral
-    /// events are broadcast.
+    /// Does all work that is due. This runs at the end of each tick, before presence and ephemeral
+    /// events are broadcast, so that they include its results.
     pub(crate) fn poll(&mut self) {
+        // These are the visitors of servers that have been unreachable for too long.
         self.expire_lost_visitors();
+
         // Each step can end or resume sessions, which makes work for the others.
         loop {
             self.end_disconnected_visitors();
             self.apply_ready_notices();
             self.announce_presence();
-            let has_work = self.resume_synchronized()
-                || self.chat.gateways.homes.has_disconnected()
-                || self.start_barrier();
-            if !has_work {
+
+            let has_resumed = self.finish_oldest_barrier();
+            if has_resumed || self.chat.gateways.homes.has_disconnected() {
+                continue;
+            }
+
+            // A new barrier starts last, so that all sessions that are now waiting share it.
+            let has_started = self.start_barrier();
+            if !has_started {
                 break;
             }
         }
     }
 
+    /// The current time as clients are told it, in Unix milliseconds.
     fn clock_ms(&self) -> u64 {
         self.node.clock.client_time_ms(self.now)
     }
 }
 
 impl RequestContext<'_> {
+    /// Gives a request's handler access to the gateway methods.
     pub(crate) const fn gateway(&mut self) -> GatewayContext<'_> {
         GatewayContext::new(self.chat, self.node, self.now)
     }

@@ -1,9 +1,14 @@
 //! Subscriptions to a room's member list and state, and the batching of their updates.
 //!
-//! A change to presence, membership, ranks, names, away status, pins or join policy only marks its
-//! room or account. A second later each marked room is evaluated once for all its subscribers, who
-//! are updated if the result differs from what they last received. Account-wide state, such as
-//! settings, and the server list are sent at the same pace to sessions that follow their account.
+//! A session subscribes to a room that it has open with `RequestContext::watch`. A change to
+//! presence, membership, ranks, names, away status, pins or join policy only *marks* its room or
+//! account. A *flush* a second later builds one *snapshot* of each affected room, and sends all its
+//! subscribers the parts that differ from the previous snapshot. A subscriber that is *backlogged*,
+//! because its client reads too slowly, is skipped and gets the whole snapshot later.
+//!
+//! The same flush serves two other audiences. Changed profiles go to the sessions that watch them.
+//! The server list and the *account state*, such as an account's settings, go to *followers*, which
+//! are the sessions that receive their account's conversation list (see `follow.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -22,51 +27,50 @@ use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Now, Time};
 use crate::wire::session::{Item, RawUpdate};
 
-/// Changes within this interval are batched.
-const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
-/// A room with more users or subscribers than this is large.
+/// How long after a change the flush takes place. It includes all changes until then.
+const FLUSH_DELAY: Duration = Duration::from_secs(1);
+/// A room with more participants or subscribers than this is large.
 const LARGE_ROOM: usize = 200;
 /// The minimum interval between updates of a large room.
 const LARGE_ROOM_INTERVAL: Duration = Duration::from_secs(5);
-/// The maximum number of changed accounts remembered. Beyond it, every subscribed room is
-/// evaluated.
-const ACCOUNTS_MAX: usize = 4096;
+/// The maximum number of marked accounts. Beyond it, all subscribed rooms are marked instead.
+const MARKED_ACCOUNTS_MAX: usize = 4096;
 
-/// The room subscriptions, and what has changed since the last update.
+/// The room subscriptions, and what has been marked since the last flush.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Subscriptions {
-    watched: BTreeMap<RoomId, RoomSubscription>,
-    /// Subscribed rooms that changed.
-    rooms: BTreeSet<RoomId>,
-    /// Accounts that changed. Every subscribed room that contains one is evaluated again.
-    accounts: BTreeSet<AccountId>,
-    /// Subscribers that were backlogged when the others were updated.
-    behind: BTreeSet<(SessionId, RoomId)>,
-    /// Local accounts whose account-wide state changed.
-    own: BTreeSet<AccountId>,
-    /// Whether a server connected or disconnected.
-    servers: bool,
+    by_room: BTreeMap<RoomId, RoomSubscription>,
+    /// The subscribed rooms that changed.
+    marked_rooms: BTreeSet<RoomId>,
+    /// The accounts whose entry in member lists changed. That affects every room that they are in.
+    marked_accounts: BTreeSet<AccountId>,
+    /// The subscribers that were backlogged when a room's update was sent, each with that room.
+    skipped: BTreeSet<(SessionId, RoomId)>,
+    /// The accounts whose account state changed.
+    marked_account_states: BTreeSet<AccountId>,
+    is_server_list_marked: bool,
+    /// The sessions that watch profiles and custom emoji, with the changes to those.
     pub(crate) people: PeopleWatchers,
-    /// When the next updates are sent.
+    /// When the next flush takes place. `None` if none is scheduled.
     flush_at: Option<Time>,
 }
 
-/// A room that has subscribers.
+/// One room's subscribers, and what they have been sent.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct RoomSubscription {
     sessions: BTreeSet<SessionId>,
-    /// The state that they last received.
+    /// The latest snapshot, which all subscribers have except those that were skipped.
     snapshot: RoomSnapshot,
-    /// The earliest time of its next update.
+    /// The earliest time of the next snapshot. Only a large room has to wait.
     next_at: Time,
 }
 
 /// The state of a room as its subscribers see it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct RoomSnapshot {
-    /// The number of participants.
+    /// The number of users who are members of the room or have it open.
     participants: usize,
-    /// The updates that features provide for it.
+    /// The encoded parts of the state, such as the member list and the pins.
     updates: Vec<RawUpdate>,
 }
 
@@ -79,57 +83,61 @@ impl RoomSnapshot {
 impl Subscriptions {
     /// Marks a room as changed for its subscribers.
     pub(crate) fn room_changed(&mut self, room: RoomId) {
-        if self.watched.contains_key(&room) {
-            self.rooms.insert(room);
+        if self.by_room.contains_key(&room) {
+            self.marked_rooms.insert(room);
         }
     }
 
-    /// Marks an account as changed in all its rooms.
+    /// Marks an account as changed in all its rooms, and for those who watch its profile.
     pub(crate) fn account_changed(&mut self, account: AccountId) {
         self.people.profile_changed(account);
-        if self.watched.is_empty() {
+        if self.by_room.is_empty() {
             return;
         }
 
-        if self.accounts.len() >= ACCOUNTS_MAX {
-            self.accounts.clear();
-            self.rooms = self.watched.keys().copied().collect();
+        if self.marked_accounts.len() >= MARKED_ACCOUNTS_MAX {
+            self.marked_accounts.clear();
+            self.marked_rooms = self.by_room.keys().copied().collect();
         }
-        self.accounts.insert(account);
+        self.marked_accounts.insert(account);
     }
 
-    /// Marks a local account's account-wide state as changed.
+    /// Marks an account's account state as changed for its followers.
     pub(crate) fn account_state_changed(&mut self, account: AccountId) {
-        self.own.insert(account);
+        self.marked_account_states.insert(account);
     }
 
+    /// Subscribes a session to a room. `snapshot` is stored only if it is the first subscriber.
     fn watch(&mut self, id: SessionId, room: RoomId, snapshot: RoomSnapshot) {
-        let new =
-            || RoomSubscription { sessions: BTreeSet::new(), snapshot, next_at: Time::default() };
-        self.watched.entry(room).or_insert_with(new).sessions.insert(id);
+        let subscription = self.by_room.entry(room).or_insert_with(|| RoomSubscription {
+            sessions: BTreeSet::new(),
+            snapshot,
+            next_at: Time::default(),
+        });
+        subscription.sessions.insert(id);
     }
 
     /// Unsubscribes a session that closed the room.
     pub(crate) fn unwatch(&mut self, id: SessionId, room: RoomId) {
-        self.behind.remove(&(id, room));
-        let Some(watched) = self.watched.get_mut(&room) else { return };
-        watched.sessions.remove(&id);
-        if watched.sessions.is_empty() {
-            self.watched.remove(&room);
-            self.rooms.remove(&room);
+        self.skipped.remove(&(id, room));
+        let Some(subscription) = self.by_room.get_mut(&room) else { return };
+        subscription.sessions.remove(&id);
+        if subscription.sessions.is_empty() {
+            self.by_room.remove(&room);
+            self.marked_rooms.remove(&room);
         }
     }
 
-    /// Schedules an update if anything is marked.
-    fn set_timer(&mut self, now: Time) {
-        let is_marked = self.servers
+    /// Schedules a flush if there is anything to send and none is scheduled yet.
+    fn schedule_flush(&mut self, now: Time) {
+        let has_work = self.is_server_list_marked
             || self.people.has_changes()
-            || !self.rooms.is_empty()
-            || !self.accounts.is_empty()
-            || !self.behind.is_empty()
-            || !self.own.is_empty();
-        if is_marked && self.flush_at.is_none() {
-            self.flush_at = Some(now + UPDATE_INTERVAL);
+            || !self.marked_rooms.is_empty()
+            || !self.marked_accounts.is_empty()
+            || !self.skipped.is_empty()
+            || !self.marked_account_states.is_empty();
+        if has_work && self.flush_at.is_none() {
+            self.flush_at = Some(now + FLUSH_DELAY);
         }
     }
 
@@ -137,70 +145,84 @@ impl Subscriptions {
         self.flush_at
     }
 
-    /// `open` lists the sessions that have each room open.
+    /// Panics if the subscriptions are inconsistent or exceed their bound. `open` lists the
+    /// sessions that have each room open.
     pub(crate) fn assert_invariants(&self, open: &BTreeMap<RoomId, BTreeSet<SessionId>>) {
-        for (room, watched) in &self.watched {
-            let has_open = open.get(room).is_some_and(|open| watched.sessions.is_subset(open));
+        for (room, subscription) in &self.by_room {
+            let has_open = open.get(room).is_some_and(|ids| subscription.sessions.is_subset(ids));
             assert!(has_open, "every subscriber has the room open");
-            assert!(!watched.sessions.is_empty(), "a watched room has a watcher");
+            assert!(!subscription.sessions.is_empty(), "a watched room has a watcher");
         }
-        assert!(self.accounts.len() <= ACCOUNTS_MAX, "accounts that changed over their bound");
+        assert!(
+            self.marked_accounts.len() <= MARKED_ACCOUNTS_MAX,
+            "accounts that changed over their bound"
+        );
     }
 }
 
 impl Chat {
-    /// Marks the presence changes since the last tick, and records when users went offline.
+    /// Marks the rooms and accounts whose presence has changed since the last call. Then schedules
+    /// a flush for everything that is marked, so this has to run in every tick.
     pub(crate) fn collect_presence_changes(&mut self, now: Now) {
+        // `take_moved` also records when users went offline.
         for (account, room) in self.presence.take_moved(now) {
             match room {
+                // The user has opened or closed this room.
                 Some(room) => self.sessions.subscriptions.room_changed(room),
+                // The user has come online or gone offline.
                 None => {
                     self.sessions.subscriptions.account_changed(account);
-                    self.gateways.users.moved.insert(account);
+                    self.gateways.users.presence_changed.insert(account);
                     if !self.presence.is_attached(account) {
                         self.away_statuses.forget(account);
                     }
                 }
             }
         }
-        self.sessions.subscriptions.set_timer(now.time);
+        self.sessions.subscriptions.schedule_flush(now.time);
     }
 
     /// Marks the server list as changed.
     pub(crate) fn servers_changed(&mut self) {
         // Without followers there is no reason to wake up.
         let is_followed = self.sessions.following().next().is_some();
-        self.sessions.subscriptions.servers = is_followed;
+        self.sessions.subscriptions.is_server_list_marked = is_followed;
     }
 
-    /// Sends the updates for everything marked, when due.
+    /// Runs the flush if it is due, which sends the updates for everything that is marked.
     pub(crate) fn subscriptions_timeout(&mut self, node: &mut Node, now: Now) {
         self.collect_presence_changes(now);
-        if self.sessions.subscriptions.flush_at.is_none_or(|at| at > now.time) {
+        let is_due = self.sessions.subscriptions.flush_at.is_some_and(|at| at <= now.time);
+        if !is_due {
             return;
         }
         self.sessions.subscriptions.flush_at = None;
 
-        for room in self.take_rooms() {
+        for room in self.take_affected_rooms() {
             self.update_subscribers(node, now, room);
         }
+        self.update_skipped_subscribers(node);
 
-        self.update_lagging(node);
+        // Send the changed profiles and custom emoji.
         watchers::flush(self, node, node.clock.client_time_ms(now));
-        for account in std::mem::take(&mut self.sessions.subscriptions.own) {
+
+        for account in std::mem::take(&mut self.sessions.subscriptions.marked_account_states) {
             let sessions = self.sessions.followers_of(account);
             if !sessions.is_empty() {
                 self.send_account_state(node, now, account, &sessions);
             }
         }
 
-        if std::mem::take(&mut self.sessions.subscriptions.servers) {
+        if self.sessions.subscriptions.is_server_list_marked {
+            self.sessions.subscriptions.is_server_list_marked = false;
             self.send_server_list(node);
         }
-        self.sessions.subscriptions.set_timer(now.time);
+
+        // Large rooms and backlogged subscribers may have been left for a later flush.
+        self.sessions.subscriptions.schedule_flush(now.time);
     }
 
-    /// Sends the cluster's sites and servers to every session that follows its account.
+    /// Sends the cluster's sites and servers to all followers.
     fn send_server_list(&mut self, node: &mut Node) {
         let sessions: Vec<_> = self.sessions.following().collect();
         let servers = self.servers_update(node);
@@ -214,83 +236,87 @@ impl Chat {
         self.send_update(node, sessions, &servers);
     }
 
-    /// Takes the subscribed rooms that changed or contain a changed account.
-    fn take_rooms(&mut self) -> BTreeSet<RoomId> {
-        let accounts = std::mem::take(&mut self.sessions.subscriptions.accounts);
-        let mut rooms = std::mem::take(&mut self.sessions.subscriptions.rooms);
-        for (room, watched) in &self.sessions.subscriptions.watched {
+    /// Clears the marks of rooms and accounts. Returns the subscribed rooms that were marked, or in
+    /// which a marked account is a participant.
+    fn take_affected_rooms(&mut self) -> BTreeSet<RoomId> {
+        let accounts = std::mem::take(&mut self.sessions.subscriptions.marked_accounts);
+        let mut rooms = std::mem::take(&mut self.sessions.subscriptions.marked_rooms);
+        for (room, subscription) in &self.sessions.subscriptions.by_room {
             // Iterate over the smaller set, since either may have thousands of entries.
-            let has_changed_account = if watched.snapshot.participants < accounts.len() {
+            let has_marked_account = if subscription.snapshot.participants < accounts.len() {
                 let mut users = self.state.members(*room).chain(self.presence.in_room(*room));
                 users.any(|account| accounts.contains(&account))
             } else {
                 accounts.iter().any(|account| self.is_participant(*room, *account))
             };
-            if has_changed_account {
+            if has_marked_account {
                 rooms.insert(*room);
             }
         }
         rooms
     }
 
-    /// Sends a room's subscribers the updates that differ from those that they last received. If it
-    /// is too early for the room's next update, the room stays marked.
+    /// Takes a new snapshot of a room, and sends its subscribers the parts that have changed. If it
+    /// is too early for the next snapshot, the room is marked again instead.
     fn update_subscribers(&mut self, node: &mut Node, now: Now, room: RoomId) {
-        let Some(watched) = self.sessions.subscriptions.watched.get(&room) else { return };
-        if watched.next_at > now.time {
-            self.sessions.subscriptions.rooms.insert(room);
+        let Some(subscription) = self.sessions.subscriptions.by_room.get(&room) else { return };
+        if subscription.next_at > now.time {
+            self.sessions.subscriptions.marked_rooms.insert(room);
             return;
         }
 
         let snapshot = self.room_snapshot(room);
-        let Some(watched) = self.sessions.subscriptions.watched.get_mut(&room) else { return };
-        if snapshot.is_large() || watched.sessions.len() > LARGE_ROOM {
-            watched.next_at = now.time + LARGE_ROOM_INTERVAL;
+        let Some(subscription) = self.sessions.subscriptions.by_room.get_mut(&room) else { return };
+        if snapshot.is_large() || subscription.sessions.len() > LARGE_ROOM {
+            subscription.next_at = now.time + LARGE_ROOM_INTERVAL;
         }
 
-        let before = std::mem::replace(&mut watched.snapshot, snapshot);
-        let is_news = |update: &&RawUpdate| !before.updates.contains(update);
-        let news: Vec<RawUpdate> =
-            watched.snapshot.updates.iter().filter(is_news).cloned().collect();
-        if news.is_empty() {
+        let previous = std::mem::replace(&mut subscription.snapshot, snapshot);
+        let is_changed = |update: &&RawUpdate| !previous.updates.contains(update);
+        let changed_updates: Vec<RawUpdate> =
+            subscription.snapshot.updates.iter().filter(is_changed).cloned().collect();
+        if changed_updates.is_empty() {
             return;
         }
 
-        let sessions: Vec<SessionId> = watched.sessions.iter().copied().collect();
-        let (behind, ready): (Vec<SessionId>, Vec<SessionId>) =
+        let sessions: Vec<SessionId> = subscription.sessions.iter().copied().collect();
+        let (backlogged, ready): (Vec<SessionId>, Vec<SessionId>) =
             sessions.into_iter().partition(|id| self.is_backlogged(node, *id));
-        self.sessions.subscriptions.behind.extend(behind.into_iter().map(|id| (id, room)));
-        for update in news {
+        self.sessions.subscriptions.skipped.extend(backlogged.into_iter().map(|id| (id, room)));
+        for update in changed_updates {
             self.deliver_answer(node, ready.clone(), Item::Fact(update));
         }
     }
 
-    /// Brings lagging subscribers up to date once their backlog has drained.
-    fn update_lagging(&mut self, node: &mut Node) {
-        let behind = std::mem::take(&mut self.sessions.subscriptions.behind);
-        let (still_behind, ready): (BTreeSet<_>, BTreeSet<_>) =
-            behind.into_iter().partition(|(id, _)| self.is_backlogged(node, *id));
-        self.sessions.subscriptions.behind = still_behind;
+    /// Sends the whole snapshot to each skipped subscriber that is no longer backlogged.
+    fn update_skipped_subscribers(&mut self, node: &mut Node) {
+        let skipped = std::mem::take(&mut self.sessions.subscriptions.skipped);
+        let (backlogged, ready): (BTreeSet<_>, BTreeSet<_>) =
+            skipped.into_iter().partition(|(id, _)| self.is_backlogged(node, *id));
+        self.sessions.subscriptions.skipped = backlogged;
 
         for (id, room) in ready {
-            let watched = self.sessions.subscriptions.watched.get(&room);
-            let Some(watched) = watched.filter(|watched| watched.sessions.contains(&id)) else {
+            let Some(subscription) = self.sessions.subscriptions.by_room.get(&room) else {
                 continue;
             };
-            for update in watched.snapshot.updates.clone() {
+            if !subscription.sessions.contains(&id) {
+                continue;
+            }
+            for update in subscription.snapshot.updates.clone() {
                 self.deliver_answer(node, vec![id], Item::Fact(update));
             }
         }
     }
 
     fn room_snapshot(&self, room: RoomId) -> RoomSnapshot {
+        // Presence counts everyone who has the room open, so only the other members are added.
         let is_absent = |member: &AccountId| !self.presence.is_in(room, *member);
-        let absent = self.state.members(room).filter(is_absent).count();
-        let users = self.presence.count_in(room) + absent;
-        RoomSnapshot { participants: users, updates: features::room_updates(self, room) }
+        let absent_members = self.state.members(room).filter(is_absent).count();
+        let participants = self.presence.count_in(room) + absent_members;
+        RoomSnapshot { participants, updates: features::room_updates(self, room) }
     }
 
-    /// Sends an account's account-wide state to these sessions.
+    /// Sends an account's whole account state to these sessions.
     pub(crate) fn send_account_state(
         &mut self,
         node: &mut Node,
@@ -303,26 +329,30 @@ impl Chat {
         }
     }
 
-    /// The servers as this one sees them.
+    /// The server list for clients, which says which servers this one cannot reach.
     pub(crate) fn servers_update(&self, node: &Node) -> ServersUpdate {
         servers_update(node.members(), &node.unreachable())
     }
 }
 
 impl RequestContext<'_> {
-    /// Sends the requester the member list of an open room, and subscribes them to changes.
+    /// Sends the requester the snapshot of a room that they have open, and subscribes them to its
+    /// changes. `Readable` is the proof that they may read the room.
     pub(crate) fn watch(&mut self, room: Readable) -> Result<(), Refusal> {
         let room = room.room();
         self.chat.collect_presence_changes(self.now);
 
-        // After a server failure thousands subscribe at once. The first pays for the snapshot. The
-        // others get the same one, and later changes with the regular update.
-        let watched = self.chat.sessions.subscriptions.watched.get(&room);
-        let snapshot = match watched {
-            Some(watched) => watched.snapshot.clone(),
+        // After a server failure, thousands subscribe at once. Only the first builds a snapshot and
+        // is charged to the rate limit for lists. The others get the same snapshot, and the changes
+        // since then with the next flush.
+        let subscription = self.chat.sessions.subscriptions.by_room.get(&room);
+        let snapshot = match subscription {
+            Some(subscription) => subscription.snapshot.clone(),
             None => {
                 let entries = self.presence().count_in(room) + self.state().members(room).count();
-                if !self.pay_list(entries) {
+                let is_paid = self.pay_list(entries);
+                if !is_paid {
+                    // `pay_list` has refused the request.
                     return Ok(());
                 }
                 self.chat.room_snapshot(room)
@@ -338,7 +368,7 @@ impl RequestContext<'_> {
         Ok(())
     }
 
-    /// Sets the requester's away status.
+    /// Marks the requester as away for this reason, or as back if it is `None`.
     pub(crate) fn set_away(&mut self, reason: Option<String>) {
         let account = self.account();
         self.chat.set_away(self.node, self.now, account, reason);
@@ -352,7 +382,8 @@ mod tests {
     #[test]
     #[should_panic(expected = "accounts that changed over their bound")]
     fn too_many_changed_accounts_violate_invariant() {
-        let accounts = (0..=ACCOUNTS_MAX as u128).map(AccountId::new).collect();
-        Subscriptions { accounts, ..Subscriptions::default() }.assert_invariants(&BTreeMap::new());
+        let marked_accounts = (0..=MARKED_ACCOUNTS_MAX as u128).map(AccountId::new).collect();
+        Subscriptions { marked_accounts, ..Subscriptions::default() }
+            .assert_invariants(&BTreeMap::new());
     }
 }

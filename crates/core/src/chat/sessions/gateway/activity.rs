@@ -1,9 +1,19 @@
-//! Tells gateway sessions what users do, by comparing the state before and after each change.
+//! Tells gateway sessions what users do: who joins, leaves, is renamed, registers or is deleted.
 //!
-//! A gateway session serves a client that keeps no state, such as an IRC client.
+//! A gateway session serves a client that keeps no state, such as an IRC client. To *announce* a
+//! change is to send those sessions a [`UserChanged`] update. It goes to the user's *neighbors*,
+//! which are their own sessions and those that have one of their rooms open, and to *watchers*,
+//! which have asked about their nickname. When a session's own user joins a room, the session
+//! *enters* it: the room is opened, and its name, topic and members are sent.
 //!
-//! Comparing states, instead of translating events, hides events that are duplicates, late or
-//! overruled. It also reveals side effects, such as losing a name to an earlier claim.
+//! `Chat` calls [`GatewayContext::before_event`] and [`GatewayContext::after_event`] around each
+//! event that it applies, and the changes are found by comparing the two states. Unlike translating
+//! events, that hides events that are duplicates, late or overruled. It also reveals side effects.
+//! For example, if an earlier claim to a name arrives, the user who held the name is renamed to
+//! that name with a suffix, which begins with `~`.
+//!
+//! *Visitors*, who have no account, join and change names without events. `visitors.rs` calls the
+//! announcing functions here directly.
 
 use std::collections::BTreeSet;
 
@@ -32,29 +42,31 @@ use crate::types::strings::name::fold;
 /// The reason shown for an account that was deleted.
 const ACCOUNT_DELETED: &str = "Account deleted";
 
-/// The users whose names a change may affect, with their names before it.
-type Names = Vec<(AccountId, String)>;
+/// The users whose nicknames a change may affect, each with their nickname before the change.
+type NamesBefore = Vec<(AccountId, String)>;
 
-/// The state that an event may change, captured before the event is applied.
+/// What kind of change an event may make, with the relevant state from before it is applied.
 pub(crate) enum Before {
-    /// The event is a join or a leave. Holds whether its author was a member of the room.
-    Membership(bool),
+    /// The event's author joins or leaves a room.
+    Membership { was_member: bool },
     /// The event may change users' names.
-    Names {
-        names: Names,
+    NameChange {
+        names: NamesBefore,
         /// Whether the event's author had registered a name.
         had_registered: bool,
     },
-    /// The event deletes this user's account.
-    Deletion { user: Box<User>, recipients: Recipients, names: Names },
+    /// The event deletes this user's account. That ends their memberships, so the recipients have
+    /// to be found beforehand.
+    AccountDeletion { user: Box<User>, recipients: Recipients, names: NamesBefore },
     /// The event creates a room.
-    Creation,
-    /// The event changes the room setting with this subkey.
-    Setting { subkey: u128, room_name: Option<String> },
+    RoomCreation,
+    /// The event changes one of a room's settings, which `subkey` identifies.
+    RoomSetting { subkey: u128, room_name: Option<String> },
     /// The event assigns an imported identity to an account, which gets the identity's rooms.
     Assignment,
-    /// The event is a new message in a group conversation or an imported direct conversation.
-    GroupDirect,
+    /// The event is a message in a group conversation or an imported direct conversation. Both are
+    /// stored as rooms.
+    GroupMessage,
 }
 
 /// The sessions that are notified of a change to a user.
@@ -65,6 +77,20 @@ pub(crate) struct Recipients {
     watchers: BTreeSet<SessionId>,
 }
 
+/// A changed nickname. Renames sort in the order in which they must be announced: a user who gives
+/// up a contested name and gets a suffix comes first, and one who takes over a name comes last.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Rename {
+    /// Whether the new nickname has no suffix. `false` sorts first.
+    is_plain_now: bool,
+    /// Whether the old nickname had a suffix.
+    had_suffix: bool,
+    account: AccountId,
+    old_nick: String,
+    new_nick: String,
+}
+
+// This lets `split_into_chunks` divide a member list by its encoded size.
 impl ListEntry for (User, Privileges) {
     fn bytes(&self) -> usize {
         self.0.bytes()
@@ -72,46 +98,62 @@ impl ListEntry for (User, Privileges) {
 }
 
 impl GatewayContext<'_> {
-    /// Captures what [`Self::after_event`] needs, if the event matters to gateway sessions.
+    /// Captures the state that [`Self::after_event`] needs, just before an event is applied.
+    /// Returns `None` if the event doesn't matter to gateway sessions.
     pub(crate) fn before_event(&self, entry: &Entry) -> Option<Before> {
         let event = &entry.event;
         let state = &self.chat.state;
 
-        let (register, value) = match event.kind {
+        match event.kind {
             Join::KIND | Leave::KIND => {
-                return Some(Before::Membership(state.is_member(event.room, event.actor)));
+                Some(Before::Membership { was_member: state.is_member(event.room, event.actor) })
             }
-            Msg::KIND if is_group_direct(state, event.room) => return Some(Before::GroupDirect),
-            RoomCreate::KIND => return Some(Before::Creation),
-            Nick::KIND | Change::KIND => write_of(entry.log, event)?,
-            _ => return None,
-        };
+            Msg::KIND if is_group_direct(state, event.room) => Some(Before::GroupMessage),
+            RoomCreate::KIND => Some(Before::RoomCreation),
+            Nick::KIND | Change::KIND => self.before_register_write(entry),
+            _ => None,
+        }
+    }
 
+    /// Like [`Self::before_event`], for an event that writes a register.
+    fn before_register_write(&self, entry: &Entry) -> Option<Before> {
+        let event = &entry.event;
+        let state = &self.chat.state;
+        let (register, value) = write_of(entry.log, event)?;
+
+        // A feature's register is identified by the feature, a room and a subkey.
         match (register, &value) {
             (_, Register::Nick { nick, .. }) => {
                 Some(self.before_name_change(event.actor, Some(nick)))
             }
             (RegisterKey::Feature(ACCOUNT, _, subkey), Register::Feature { value, by, .. }) => {
+                // Of an account's registers, only the one with the subkey `NAME` claims a name.
                 let name = registers::registered_name(*by).decode(value);
                 let claimed = name.filter(|_| subkey == NAME);
                 Some(self.before_name_change(event.actor, claimed))
             }
             (RegisterKey::Feature(ROOM | IMPORTED_ROOM, _, subkey), _) => {
                 let room_name = state.name(event.room).map(str::to_owned);
-                Some(Before::Setting { subkey, room_name })
+                Some(Before::RoomSetting { subkey, room_name })
             }
             (RegisterKey::Feature(ASSIGNMENT, ..), _) => Some(Before::Assignment),
-            _ => self.before_account_deletion(deleted_by(&register)?),
+            // Any other register matters only if writing it deletes an account.
+            _ => {
+                let deleted_account = deleted_by(&register)?;
+                self.before_account_deletion(deleted_account)
+            }
         }
     }
 
+    /// Captures the names before a change to an account, which may claim the name `claimed`.
     fn before_name_change(&self, account: AccountId, claimed: Option<&str>) -> Before {
-        Before::Names {
+        Before::NameChange {
             names: self.names_before(account, claimed),
             had_registered: self.chat.state.has_registered(account),
         }
     }
 
+    /// Captures a user before their account is deleted. `None` if it is deleted already.
     fn before_account_deletion(&self, account: AccountId) -> Option<Before> {
         let state = &self.chat.state;
         if state.is_account_deleted(account) {
@@ -122,50 +164,54 @@ impl GatewayContext<'_> {
         let user = User { nick, online: false, ..user(self.chat, account) };
         let recipients = self.recipients(account, [user.nick.as_str()]);
         let names = self.names_before(account, None);
-        Some(Before::Deletion { user: Box::new(user), recipients, names })
+        Some(Before::AccountDeletion { user: Box::new(user), recipients, names })
     }
 
     /// Announces what an event has changed, just after it is applied.
     pub(crate) fn after_event(&mut self, entry: &Entry, before: Before) {
         let room = entry.event.room;
         let account = entry.event.actor;
-        let is_own = entry.log == self.node.own_log();
+        // Some events call for a further write, which only the server that wrote them makes.
+        let is_written_here = entry.log == self.node.own_log();
 
         match before {
-            Before::Membership(was_member) => {
+            Before::Membership { was_member } => {
                 let is_member = self.chat.state.is_member(room, account);
                 if is_member && !was_member {
                     self.announce_join(room, account);
-                    if is_own {
+                    if is_written_here {
+                        // If the room's founder was a visitor and is gone, it can now get another.
                         self.pass_on(room);
                     }
                 } else if was_member && !is_member {
                     self.announce_leave(room, account, &entry.event.leave_reason());
                 }
             }
-            Before::Names { names, had_registered } => {
+            Before::NameChange { names, had_registered } => {
                 self.after_name_change(account, names, had_registered);
             }
-            Before::Deletion { user, recipients, names } => {
+            Before::AccountDeletion { user, recipients, names } => {
                 self.forget_account(user.account);
+                // `homes` records where each visitor is connected.
                 self.chat.gateways.homes.forget(user.account);
                 self.send_change(recipients, *user, UserChange::Quit(ACCOUNT_DELETED.into()));
                 self.announce_renames(names);
             }
-            Before::Creation => {
+            Before::RoomCreation => {
                 self.after_room_creation(room);
-                if is_own {
+                if is_written_here {
                     self.on_founder_written(room);
                 }
             }
-            Before::Setting { subkey, room_name } => {
+            Before::RoomSetting { subkey, room_name } => {
                 self.after_room_setting(room, room_name.as_deref());
-                if is_own && subkey == FOUNDER {
+                if is_written_here && subkey == FOUNDER {
                     self.on_founder_written(room);
                 }
             }
-            Before::GroupDirect => {
-                if is_own && is_dormant(&self.chat.state, room) {
+            Before::GroupMessage => {
+                // An imported conversation is *dormant* until its first new message.
+                if is_written_here && is_dormant(&self.chat.state, room) {
                     self.mark_conversation_resumed(room);
                 }
                 self.reopen_for_members(room);
@@ -178,7 +224,8 @@ impl GatewayContext<'_> {
         }
     }
 
-    fn after_name_change(&mut self, account: AccountId, names: Names, had_registered: bool) {
+    fn after_name_change(&mut self, account: AccountId, names: NamesBefore, had_registered: bool) {
+        // A visitor who has registered is an account from now on.
         if !self.chat.state.is_visitor(account) {
             self.chat.gateways.homes.forget(account);
         }
@@ -191,7 +238,7 @@ impl GatewayContext<'_> {
     }
 
     fn after_room_creation(&mut self, room: RoomId) {
-        self.chat.gateways.users.public_rooms = None;
+        self.chat.gateways.users.public_room_count = None;
 
         // Joins can be applied before their room, so it may have members already.
         let members = self.chat.state.members(room);
@@ -201,8 +248,11 @@ impl GatewayContext<'_> {
         }
     }
 
+    /// Handles a changed room setting. If it has renamed the room, the sessions that have the room
+    /// open are sent its description again.
     fn after_room_setting(&mut self, room: RoomId, former_name: Option<&str>) {
-        self.chat.gateways.users.public_rooms = None;
+        // The setting may have made the room public or private.
+        self.chat.gateways.users.public_room_count = None;
 
         if self.chat.state.name(room) != former_name {
             let sessions: Vec<_> = sessions_in(self.chat, room).collect();
@@ -232,63 +282,72 @@ impl GatewayContext<'_> {
         }
     }
 
-    /// The names that can change when a user gives up their names or claims these.
+    /// Captures the nicknames that can change when a user gives up their names or claims those in
+    /// `claimed`. Pass the result to [`Self::announce_renames`] after the change.
     pub(super) fn names_before<'a>(
         &'a self,
         account: AccountId,
         claimed: impl IntoIterator<Item = &'a str>,
     ) -> Names {
         let state = &self.chat.state;
-        let reserved = state.visitor(account).and_then(|visitor| visitor.reserved.as_ref());
-        let reserved = reserved.map(|claim| claim.nick.as_str());
-        let own = [state.wanted_nick(account), state.registered_name(account), reserved];
-        let names = own.into_iter().flatten().chain(claimed);
 
-        let users: BTreeSet<AccountId> =
+        // A visitor reserves a name while the other servers are checked for earlier claims.
+        let reservation = state.visitor(account).and_then(|visitor| visitor.reserved.as_ref());
+        let reserved_name = reservation.map(|claim| claim.nick.as_str());
+        let own_names = [state.wanted_nick(account), state.registered_name(account), reserved_name];
+        let names = own_names.into_iter().flatten().chain(claimed);
+
+        // Besides the user, each name's holder and the next in line for it may be affected.
+        let affected: BTreeSet<AccountId> =
             names.flat_map(|name| state.first_claimants(name)).chain([account]).collect();
-        users.into_iter().filter_map(|user| Some((user, state.nick(user)?))).collect()
+        affected.into_iter().filter_map(|user| Some((user, state.nick(user)?))).collect()
     }
 
-    /// Announces the names that have changed, so that no two users ever seem to have the same one.
-    pub(super) fn announce_renames(&mut self, names: Names) {
+    /// Announces those of the captured nicknames that have changed, in an order in which no two
+    /// users ever seem to have the same one.
+    pub(super) fn announce_renames(&mut self, names: NamesBefore) {
         let state = &self.chat.state;
-        let mut renamed = BTreeSet::new();
-        for (account, before) in names {
-            if let Some(after) = state.nick(account)
-                && after != before
+        let mut renames = BTreeSet::new();
+        for (account, old_nick) in names {
+            if let Some(new_nick) = state.nick(account)
+                && new_nick != old_nick
             {
-                // Those who get a suffix come first, and those who lose one last.
-                let order = (!after.contains('~'), before.contains('~'));
-                renamed.insert((order, account, before, after));
+                let is_plain_now = !new_nick.contains('~');
+                let had_suffix = old_nick.contains('~');
+                renames.insert(Rename { is_plain_now, had_suffix, account, old_nick, new_nick });
             }
         }
 
-        for (_, account, before, after) in renamed {
-            if fold(&before) != fold(&after) {
-                let former = User { nick: before.clone(), ..user(self.chat, account) };
+        for Rename { account, old_nick, new_nick, .. } in renames {
+            // A user who only changes the case of their name doesn't give it up.
+            if fold(&old_nick) != fold(&new_nick) {
+                let former = User { nick: old_nick.clone(), ..user(self.chat, account) };
                 let now_ms = self.clock_ms();
-                self.chat.gateways.users.remember(former, now_ms);
+                self.chat.gateways.users.remember_former_name(former, now_ms);
             }
-            self.announce(account, UserChange::Renamed(before));
+            self.announce(account, UserChange::Renamed(old_nick));
 
-            // An event would trigger these updates, but a visitor's name changes without one.
+            // Update the member lists and conversation lists of other clients. An event would
+            // trigger that, but a visitor's name changes without one.
             self.chat.sessions.subscriptions.account_changed(account);
             self.chat.follow_name(self.now, account);
         }
     }
 
-    /// Sends a change to the user's own sessions, their neighbors and those who watch their name.
+    /// Announces a change to a user's neighbors and watchers. A rename also goes to those who watch
+    /// the old name.
     pub(crate) fn announce(&mut self, account: AccountId, change: UserChange) {
         if self.chat.gateways.sessions.is_empty() {
             return;
         }
 
         let user = user(self.chat, account);
-        let former = match &change {
-            UserChange::Renamed(before) => Some(before.as_str()),
+        let old_nick = match &change {
+            UserChange::Renamed(old_nick) => Some(old_nick.as_str()),
             _ => None,
         };
-        let recipients = self.recipients(account, former.into_iter().chain([user.nick.as_str()]));
+        let nicks = old_nick.into_iter().chain([user.nick.as_str()]);
+        let recipients = self.recipients(account, nicks);
         self.send_change(recipients, user, change);
     }
 
@@ -299,35 +358,46 @@ impl GatewayContext<'_> {
         nicks: impl IntoIterator<Item = &'a str>,
     ) -> Recipients {
         let chat = &*self.chat;
-        let shared = chat.state.memberships(account).flat_map(|room| sessions_in(chat, room));
-        let neighbors: BTreeSet<SessionId> = shared.chain(own_sessions(chat, account)).collect();
+        let in_rooms = chat.state.memberships(account).flat_map(|room| sessions_in(chat, room));
+        let neighbors: BTreeSet<SessionId> = in_rooms.chain(own_sessions(chat, account)).collect();
 
-        let watching = nicks.into_iter().map(fold).flat_map(|name| {
-            chat.gateways.watchers.range((name.clone(), SessionId(0))..=(name, SessionId(u64::MAX)))
-        });
         let mut watchers = BTreeSet::new();
-        for &(_, id) in watching {
-            if !neighbors.contains(&id)
-                && !chat.state.hides_user(chat.sessions.account(id), account)
-            {
-                watchers.insert(id);
+        for nick in nicks {
+            // The set is sorted by case-folded name, so this range has all watchers of one name.
+            let name = fold(nick);
+            let range = (name.clone(), SessionId(0))..=(name, SessionId(u64::MAX));
+            for &(_, id) in chat.gateways.watchers.range(range) {
+                if neighbors.contains(&id) {
+                    continue;
+                }
+
+                // An external member must not learn of users outside their own rooms.
+                let viewer = chat.sessions.account(id);
+                if !chat.state.hides_user(viewer, account) {
+                    watchers.insert(id);
+                }
             }
         }
 
         Recipients { neighbors, watchers }
     }
 
+    /// Sends a change to the neighbors and then to the watchers. The update tells each which of the
+    /// two it is.
     fn send_change(&mut self, recipients: Recipients, user: User, change: UserChange) {
+        let Recipients { neighbors, watchers } = recipients;
         let mut update = UserChanged { user, change, is_neighbor: true };
-        for (ids, is_neighbor) in [(recipients.neighbors, true), (recipients.watchers, false)] {
-            if !ids.is_empty() {
-                update.is_neighbor = is_neighbor;
-                self.chat.send_update(self.node, ids.into_iter().collect::<Vec<_>>(), &update);
-            }
+        if !neighbors.is_empty() {
+            self.chat.send_update(self.node, neighbors.into_iter().collect(), &update);
+        }
+
+        update.is_neighbor = false;
+        if !watchers.is_empty() {
+            self.chat.send_update(self.node, watchers.into_iter().collect(), &update);
         }
     }
 
-    /// Announces a new member, and opens the room in their own sessions.
+    /// Announces a new member to the others in a room. The member's own sessions enter the room.
     pub(crate) fn announce_join(&mut self, room: RoomId, account: AccountId) {
         let own: Vec<_> = own_sessions(self.chat, account).collect();
         let others = sessions_in(self.chat, room).filter(|id| !own.contains(id)).collect();
@@ -339,14 +409,16 @@ impl GatewayContext<'_> {
         }
     }
 
+    /// Announces that a member has left, to the room and to their own sessions.
     pub(super) fn announce_leave(&mut self, room: RoomId, account: AccountId, reason: &str) {
-        // The session that asked to leave has closed the room already.
+        // The user's own sessions are added, because the one that asked to leave has closed the
+        // room already.
         let ids = sessions_in(self.chat, room).chain(own_sessions(self.chat, account)).collect();
         self.announce_to(ids, account, UserChange::Left(room, reason.to_owned()));
     }
 
-    /// Tells a user's own sessions that they have closed a group conversation. The user remains
-    /// a member.
+    /// Closes a group conversation in a user's own sessions, which are told that the user has left.
+    /// The user remains a member, and the next message reopens the conversation.
     pub(crate) fn announce_closed(&mut self, room: RoomId, account: AccountId) {
         let own: BTreeSet<_> = own_sessions(self.chat, account).collect();
         for id in &own {
@@ -355,6 +427,7 @@ impl GatewayContext<'_> {
         self.announce_to(own, account, UserChange::Left(room, String::new()));
     }
 
+    /// Announces a change only to these sessions, which count as the user's neighbors.
     fn announce_to(&mut self, ids: BTreeSet<SessionId>, account: AccountId, change: UserChange) {
         if !ids.is_empty() {
             let recipients = Recipients { neighbors: ids, watchers: BTreeSet::new() };
@@ -362,6 +435,7 @@ impl GatewayContext<'_> {
         }
     }
 
+    /// Makes a session enter those of its user's rooms that it doesn't have open.
     fn enter_missing_rooms(&mut self, id: SessionId) {
         let Some(session) = self.chat.sessions.all.get(&id) else { return };
         let rooms = channels_of(&self.chat.state, session.account);
@@ -371,10 +445,16 @@ impl GatewayContext<'_> {
         }
     }
 
-    /// Opens one of its user's rooms in a session, and sends its topic and members.
+    /// Opens one of a user's rooms in their session, and sends the room's description. This does
+    /// nothing if the room's name has not reached this server, or if the user may not read it.
     pub(crate) fn enter_room(&mut self, id: SessionId, room: RoomId) {
-        if self.chat.state.name(room).is_some() && self.chat.stream_room(self.clock_ms(), id, room)
-        {
+        if self.chat.state.name(room).is_none() {
+            return;
+        }
+
+        let now_ms = self.clock_ms();
+        let is_open = self.chat.stream_room(now_ms, id, room);
+        if is_open {
             self.describe_room(id, room);
         }
     }
@@ -389,17 +469,17 @@ impl GatewayContext<'_> {
         let hidden = RoomRules::of(state, room).listing == Listing::Hidden;
         let topic = chat.topic_details(room);
 
-        for (members, more) in split_into_chunks(members) {
+        for (chunk, more) in split_into_chunks(members) {
             let name = name.clone();
             let topic = topic.clone();
-            let entered = RoomEntered { room, name, hidden, topic, members, more };
+            let entered = RoomEntered { room, name, hidden, topic, members: chunk, more };
             self.chat.send_update(self.node, vec![id], &entered);
         }
     }
 }
 
-/// The rooms that a user's gateway sessions open at once. An imported direct conversation is left
-/// out until it has a new message.
+/// The rooms that a user's gateway sessions enter when they attach, which IRC calls channels. An
+/// imported direct conversation is left out until it has a new message.
 pub(crate) fn channels_of(
     state: &ReplicatedState,
     account: AccountId,
@@ -409,8 +489,8 @@ pub(crate) fn channels_of(
 
 /// The gateway sessions that have a room open.
 pub(crate) fn sessions_in(chat: &Chat, room: RoomId) -> impl Iterator<Item = SessionId> + '_ {
-    let open = chat.sessions.index.rooms.get(&room).into_iter();
-    open.flat_map(|ids| ids.intersection(&chat.gateways.sessions)).copied()
+    let with_room_open = chat.sessions.index.rooms.get(&room);
+    with_room_open.into_iter().flat_map(|ids| ids.intersection(&chat.gateways.sessions)).copied()
 }
 
 /// A user's gateway sessions.

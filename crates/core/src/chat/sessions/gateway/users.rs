@@ -1,5 +1,11 @@
-//! What gateway sessions are told about users, besides the replicated state: their profiles, who is
-//! online, and who had a name before. None of it is persisted.
+//! What a server knows about users for its gateway sessions, such as those of IRC clients, besides
+//! the replicated state. None of it is persisted.
+//!
+//! - **Profiles.** A gateway's client supplies a [`Profile`], with a real name and some flags.
+//!   Servers send each other profiles as ephemeral events, which are in no log. The latest wins.
+//! - **Who is online.** This follows presence and the list of *visitors*, who are users without an
+//!   account. Each change is *announced* to the gateway sessions that it concerns (`activity.rs`).
+//! - **Who had a name before**, and the numbers of users and rooms. Clients can look these up.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque, btree_map};
 
@@ -15,33 +21,46 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
 use crate::wire::frame::RawEphemeral;
 
-/// The number of the [`RawEphemeral`] that carries a profile. Its payload is `(u64, Profile)`: when
-/// the profile was set, in Unix milliseconds, and the profile. The latest one wins.
+/// The type number of a [`RawEphemeral`] that carries a profile. Its payload is `(u64, Profile)`:
+/// when the profile was set, in Unix milliseconds, and the profile.
 pub(crate) const PROFILE_EVENT: u16 = 21;
 /// The maximum number of former names remembered. The oldest is forgotten first.
-const FORMER_MAX: usize = 1024;
+const FORMER_NAMES_MAX: usize = 1024;
 
 /// The state of users, as last announced to gateway sessions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Users {
+    /// Each user's profile, with the time at which it was set.
     profiles: AccountCache<Profile>,
-    /// Since when each user has been online, in Unix milliseconds.
+    /// The users who are online, each with the time at which they came online, in Unix
+    /// milliseconds.
     online: BTreeMap<AccountId, u64>,
-    /// The online users who are invisible.
+    /// Those of the online users whose profile makes them invisible. It is kept to count them.
     invisible: BTreeSet<AccountId>,
-    /// Accounts whose presence has changed in this tick.
-    pub(crate) moved: BTreeSet<AccountId>,
-    /// Users as they were when they gave up a name, with that name folded, oldest first.
-    former: VecDeque<(String, User)>,
+    /// The accounts whose presence has changed in this tick, and has yet to be announced.
+    pub(crate) presence_changed: BTreeSet<AccountId>,
+    /// The names that users have given up, oldest first.
+    former_names: VecDeque<FormerName>,
     /// The most users that have been online at once.
     online_peak: usize,
-    /// The number of public rooms, unless a room has changed since they were counted.
-    pub(super) public_rooms: Option<usize>,
+    /// The cached number of public rooms. `None` if they have to be counted again.
+    pub(super) public_room_count: Option<usize>,
 }
 
+/// A name that a user gave up, by taking another or by going offline.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct FormerName {
+    /// The name, case-folded for comparing.
+    folded: String,
+    /// The user as they were at the time.
+    user: User,
+}
+
+/// Encodes a profile that was set at `since_ms`, for other servers.
 fn profile_event(account: AccountId, since_ms: u64, profile: &Profile) -> RawEphemeral {
     let payload = crate::types::to_bytes(&(since_ms, profile));
-    RawEphemeral { account, room: RoomId::new(0), number: PROFILE_EVENT, what: payload }
+    let no_room = RoomId::new(0);
+    RawEphemeral { account, room: no_room, number: PROFILE_EVENT, what: payload }
 }
 
 impl Users {
@@ -49,38 +68,43 @@ impl Users {
         self.online.keys().copied()
     }
 
-    /// Those who gave up a name, newest first.
+    /// The users who gave up this nickname, newest first.
     pub(crate) fn former(&self, nick: &str) -> impl Iterator<Item = &User> {
-        let name = fold(nick);
-        self.former.iter().rev().filter(move |(former, _)| *former == name).map(|(_, user)| user)
+        let folded = fold(nick);
+        let newest_first = self.former_names.iter().rev();
+        newest_first.filter(move |former| former.folded == folded).map(|former| &former.user)
     }
 
+    /// Whether a user has chosen to be left out of searches by those who share no room with them.
     pub(crate) fn is_invisible(&self, account: AccountId) -> bool {
         self.profiles.get(account).is_some_and(|(_, profile)| profile.invisible)
     }
 
-    /// Records that a user has given up their name, for [`Self::former`].
-    pub(super) fn remember(&mut self, user: User, now_ms: u64) {
-        // One entry for each user and name, so that reconnecting doesn't push out the others.
-        let name = fold(&user.nick);
-        self.former.retain(|(former, known)| known.account != user.account || *former != name);
-        if self.former.len() >= FORMER_MAX {
-            self.former.pop_front();
+    /// Records that a user has given up the name `user.nick`, for [`Self::former`].
+    pub(super) fn remember_former_name(&mut self, user: User, now_ms: u64) {
+        // Keep one entry for each user and name, so that reconnecting doesn't push out the others.
+        let folded = fold(&user.nick);
+        self.former_names
+            .retain(|former| former.user.account != user.account || former.folded != folded);
+        if self.former_names.len() >= FORMER_NAMES_MAX {
+            self.former_names.pop_front();
         }
-        self.former.push_back((name, User { online: false, since_ms: now_ms, ..user }));
+
+        let user = User { online: false, since_ms: now_ms, ..user };
+        self.former_names.push_back(FormerName { folded, user });
     }
 
     pub(super) fn forget_profile(&mut self, account: AccountId) {
         self.profiles.forget(account);
     }
 
-    /// Forgets everything about a deleted account.
+    /// Forgets the profile and the former names of a deleted account.
     pub(super) fn forget(&mut self, account: AccountId) {
         self.forget_profile(account);
-        self.former.retain(|(_, user)| user.account != account);
+        self.former_names.retain(|former| former.user.account != account);
     }
 
-    /// The profiles of the users who are online.
+    /// The events that tell a newly linked server the profiles of the users who are connected.
     pub(super) fn events_for_new_link<'a>(
         &'a self,
         presence: &'a Presence,
@@ -99,57 +123,71 @@ impl Users {
     }
 }
 
-/// What everyone can know about a user.
+/// Collects what everyone can know about a user.
 pub(crate) fn user(chat: &Chat, account: AccountId) -> User {
     let state = &chat.state;
     let users = &chat.gateways.users;
     let online_since = users.online.get(&account).copied();
-    let former_nick = state.former_visitor_nick(account).map(str::to_owned);
     let profile = users.profiles.get(account).map(|(_, profile)| profile.clone());
+
+    // A visitor who is gone has no name any more, but this server may remember their last one.
+    let former_nick = state.former_visitor_nick(account).map(str::to_owned);
+    let nick = state.nick(account).or(former_nick).unwrap_or_else(|| state.display_name(account));
+
+    // This is when the user came online or went offline. 0 means that it is unknown.
+    let since_ms = online_since.or_else(|| chat.presence.gone_since(account)).unwrap_or(0);
 
     User {
         account,
-        nick: state.nick(account).or(former_nick).unwrap_or_else(|| state.display_name(account)),
+        nick,
         login: state.registered_name(account).map(str::to_owned),
         profile: profile.unwrap_or_default(),
         away: chat.away_statuses.of(account).map(|(_, reason)| reason.to_owned()),
         online: online_since.is_some(),
-        since_ms: online_since.or_else(|| chat.presence.gone_since(account)).unwrap_or(0),
+        since_ms,
     }
 }
 
 impl GatewayContext<'_> {
-    /// Sets a local user's profile.
+    /// Sets the profile of a user on this server, and has it sent to the other servers.
     pub(crate) fn set_profile(&mut self, account: AccountId, profile: Profile) {
         // This must supersede the previous profile even if its server's clock is ahead.
-        let held = self.chat.gateways.users.profiles.get(account);
-        let earliest_ms = held.map_or(0, |(held_ms, _)| held_ms.saturating_add(1));
+        let previous = self.chat.gateways.users.profiles.get(account);
+        let earliest_ms = previous.map_or(0, |(previous_ms, _)| previous_ms.saturating_add(1));
         let since_ms = self.now.wall_ms.max(earliest_ms);
 
         self.chat.ephemeral_outbox.push(profile_event(account, since_ms, &profile));
         self.apply_profile(account, since_ms, profile);
     }
 
-    /// Handles a profile from another server.
+    /// Handles a profile from another server, and keeps it if it is the latest.
     pub(crate) fn on_profile(&mut self, event: &RawEphemeral) {
-        let held = self.chat.gateways.users.profiles.get(event.account);
-        if let Ok((since_ms, profile)) = postcard::from_bytes::<(u64, Profile)>(&event.what)
-            && held.is_none_or(|(held_ms, held)| (held_ms, held) < (since_ms, &profile))
-            && !self.chat.state.is_account_deleted(event.account)
-        {
-            self.apply_profile(event.account, since_ms, profile);
+        let account = event.account;
+        let Ok((since_ms, profile)) = postcard::from_bytes::<(u64, Profile)>(&event.what) else {
+            return;
+        };
+
+        // If the times are equal, the profiles themselves are compared, so that all servers agree.
+        let previous = self.chat.gateways.users.profiles.get(account);
+        let is_latest = previous.is_none_or(|(previous_ms, previous_profile)| {
+            (previous_ms, previous_profile) < (since_ms, &profile)
+        });
+        if is_latest && !self.chat.state.is_account_deleted(account) {
+            self.apply_profile(account, since_ms, profile);
         }
     }
 
+    /// Stores a profile. If the user is online and their real name has changed, announces that.
     fn apply_profile(&mut self, account: AccountId, since_ms: u64, profile: Profile) {
         let users = &mut self.chat.gateways.users;
         let previous = users.profiles.get(account);
         let previous_name = previous.map_or("", |(_, previous)| previous.real_name.as_str());
-        let is_renamed = previous_name != profile.real_name && users.online.contains_key(&account);
+        let must_announce =
+            previous_name != profile.real_name && users.online.contains_key(&account);
 
         users.profiles.set(account, since_ms, profile);
         users.index_visibility(account);
-        if is_renamed {
+        if must_announce {
             self.announce(account, UserChange::RealName);
         }
     }
@@ -157,18 +195,22 @@ impl GatewayContext<'_> {
     /// Announces the accounts that have come online or gone offline in this tick.
     pub(super) fn announce_presence(&mut self) {
         self.chat.collect_presence_changes(self.now);
-        for account in std::mem::take(&mut self.chat.gateways.users.moved) {
+        for account in std::mem::take(&mut self.chat.gateways.users.presence_changed) {
             self.update_online(account);
         }
     }
 
-    /// Announces a user who has come online or gone offline. Nobody is online without a name.
+    /// Determines whether a user is online, and records and announces it if that has changed. A
+    /// user is online if they are connected to any server and have a name.
     pub(super) fn update_online(&mut self, account: AccountId) {
         let state = &self.chat.state;
         let now_ms = self.clock_ms();
-        let is_present = state.is_visitor(account) || self.chat.presence.is_attached(account);
-        if !is_present || state.wanted_nick(account).is_none() {
-            return self.take_offline(account, UserChange::Offline);
+        // A visitor exists only while connected.
+        let is_connected = state.is_visitor(account) || self.chat.presence.is_attached(account);
+        let has_name = state.wanted_nick(account).is_some();
+        if !is_connected || !has_name {
+            self.take_offline(account, UserChange::Offline);
+            return;
         }
 
         let users = &mut self.chat.gateways.users;
@@ -180,18 +222,21 @@ impl GatewayContext<'_> {
         }
     }
 
-    /// Announces that a user is no longer online, if they were.
+    /// If a user is online, records that they are no longer, and announces that as `change`.
     pub(super) fn take_offline(&mut self, account: AccountId, change: UserChange) {
-        if self.chat.gateways.users.online.remove(&account).is_some() {
-            let user = user(self.chat, account);
-            let now_ms = self.clock_ms();
-            self.chat.gateways.users.index_visibility(account);
-            self.chat.gateways.users.remember(user, now_ms);
-            self.announce(account, change);
+        let was_online = self.chat.gateways.users.online.remove(&account).is_some();
+        if !was_online {
+            return;
         }
+
+        let user = user(self.chat, account);
+        let now_ms = self.clock_ms();
+        self.chat.gateways.users.index_visibility(account);
+        self.chat.gateways.users.remember_former_name(user, now_ms);
+        self.announce(account, change);
     }
 
-    /// Records that an account has been deleted, and is no longer online.
+    /// Forgets everything about a deleted account, without announcing it.
     pub(super) fn forget_account(&mut self, account: AccountId) {
         let users = &mut self.chat.gateways.users;
         users.online.remove(&account);
@@ -199,16 +244,21 @@ impl GatewayContext<'_> {
         users.index_visibility(account);
     }
 
+    /// Counts the online users, the public rooms and the servers. Pending changes of presence are
+    /// announced first, so that the counts include them.
     pub(crate) fn count_users(&mut self) -> UserCounts {
         self.announce_presence();
+
         let state = &self.chat.state;
         let users = &mut self.chat.gateways.users;
-        let count = || state.rooms().filter(|(room, _)| access::is_public(state, *room)).count();
+        let count_public_rooms =
+            || state.rooms().filter(|(room, _)| access::is_public(state, *room)).count();
         UserCounts {
             online: users.online.len(),
             invisible: users.invisible.len(),
             online_peak: users.online_peak,
-            rooms: *users.public_rooms.get_or_insert_with(count),
+            rooms: *users.public_room_count.get_or_insert_with(count_public_rooms),
+            // The linked servers and this one.
             servers: self.node.links.len() + 1,
         }
     }
