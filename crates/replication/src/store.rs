@@ -1,10 +1,25 @@
-//! The storage model: what a disk holds, what a write does and how queries are answered. These are
-//! pure functions over a [`StoreReader`], so the database and the simulator's disk share every rule.
+//! The storage model: what a disk holds, what a write does and how queries are answered.
 //!
-//! An event and everything derived from it (timeline entry, message identity, register, checksum)
-//! are rows of one atomic, fsynced batch. The alias rule lives here: of all events with one message
-//! identity, the one with the smallest [`Key`] is the timeline entry. The others are aliases that
-//! no timeline shows.
+//! The rules are pure functions over the lookups of a [`StoreReader`], so the real database and the
+//! simulator's disk share all of them. This file has the types and traits that connect the two
+//! sides:
+//!
+//! - To write, a server passes a [`Batch`] to its [`Store`]. [`plan`] turns the batch into [`Row`]s
+//!   for its events and all that is derived from them. The store writes those rows atomically.
+//! - To read, the server passes a [`Query`] to a [`Reader`], which calls [`answer`].
+//! - At startup, the server gets a [`LoadedState`].
+//!
+//! A message's *identity* is its room, its author and its ID. A message that was resent to another
+//! server has several events with one identity. The one with the smallest [`Key`] is the timeline
+//! entry. The others are *aliases*, which no timeline shows.
+//!
+//! To *erase* an event is to replace it with a *stub*, which has its hash but not its contents. Two
+//! background jobs do that, one step in a batch:
+//!
+//! - The *sweep* erases expired messages. A message has expired if the time in its ID is at or
+//!   before its room's *retention cutoff*, which some names call the "floor".
+//! - *Compaction* erases *superseded* events, such as an old topic or a deleted message. They wait
+//!   in a queue on disk until the event that superseded them is replicated.
 
 pub mod activity;
 pub mod annotations;
@@ -73,38 +88,42 @@ pub struct Entry {
 /// An atomic write: either all of it becomes durable or none of it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Batch {
-    /// The new roster or vote. It is stored outside the database, and synced before the rest.
+    /// The new roster, or this server's vote on the next one. It is stored outside the database,
+    /// and synced before the rest of the batch.
     pub roster: Option<Arc<StoredRoster>>,
-    /// Events; those of one log in order, without holes, right after what the disk holds.
+    /// The events to append. Those of one log are in order, have no gaps, and continue what the
+    /// disk holds.
     pub entries: Vec<Entry>,
-    /// What other servers have announced to hold, as `(server, log, events)`.
+    /// How much of each log other servers have on their disks, as `(server, log, event count)`.
     pub disks: Vec<(ServerId, Log, u64)>,
-    /// New holders of server names, and holders whose version changed. The counts for a replaced
-    /// holder are dropped.
+    /// New holders of server names, and holders whose version changed. If a holder is replaced,
+    /// its stored event counts (see [`Self::disks`]) are dropped.
     pub slots: Vec<NameHolder>,
     /// The disk's new health state.
     pub disk_health: Option<DiskHealth>,
     /// The cluster time. It is saved with other writes and causes none by itself.
     pub time: Option<SavedTime>,
-    /// The retention cutoffs that are replicated. Messages before them need not be stored.
+    /// The retention cutoffs that are replicated. A message that has expired by one of these is
+    /// stored only as a stub.
     pub floors: RetentionCutoffs,
-    /// Continue erasing expired messages after this identity.
+    /// Where to run a step of the sweep, or `None` to run none.
     pub sweep: Option<SweepAfter>,
-    /// Continue erasing superseded and deleted events.
+    /// The step of compaction to run, if any.
     pub compact: Option<Compaction>,
 }
 
-/// What the next run needs to know of the time, in Unix milliseconds, or 0 if unknown.
+/// What a server saves about the time, so that its next run can tell if the host's clock is wrong.
+/// The first three fields are in Unix milliseconds, and 0 if unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub struct SavedTime {
     /// The time that a majority of the voters agreed on, advanced by the monotonic clock.
     pub agreed_ms: u64,
-    /// The newest timestamp that this server issued or followed.
+    /// The newest timestamp that this server issued, or that its clock adopted from another server.
     pub stamped_ms: u64,
-    /// The date that the operator confirmed or a sole voter reached without a jump, advanced by the
-    /// monotonic clock.
+    /// The date that the operator confirmed, or that a sole voter's clock reached without jumping.
+    /// It is advanced by the monotonic clock.
     pub confirmed_ms: u64,
-    /// What this server adds to its host's wall clock.
+    /// The correction that this server adds to its host's wall clock, in milliseconds.
     pub offset_ms: i64,
 }
 
@@ -115,37 +134,46 @@ impl SavedTime {
     }
 }
 
-/// What made an event obsolete. The event is erased once that is replicated.
+/// Why an event is in the compaction queue.
+///
+/// `Register` and `Event` name what has superseded the queued event, which is erased once that is
+/// replicated. With `Account` and `Activity`, the queued event is not erased. It has started a long
+/// job, which compaction continues in steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 pub enum Successor {
-    /// The current winner of this register.
+    /// The queued event is an outdated write of this register. The register's current winner has
+    /// superseded it.
     Register(RegisterKey),
-    /// A tombstone, a newer edit or reaction, or a retention cutoff.
+    /// This event has superseded the queued one. It is, for example, a tombstone, a newer edit or
+    /// reaction, or a retention cutoff.
     Event(EventId),
-    /// Nothing: the event itself stays, but has deleted this account's messages and reactions. Those
-    /// after this identity are not queued yet.
+    /// The queued event has deleted this account with its messages and reactions. The search for
+    /// those continues after the given identity.
     Account(AccountId, SweepAfter),
-    /// Nothing: the event is the first use of Activity. Older messages after this identity are not indexed yet.
+    /// The queued event marks the first use of [Activity](activity). Adding the older messages to
+    /// that index continues after the given identity.
     Activity(SweepAfter),
 }
 
-/// One step of erasing superseded and deleted events.
+/// A request for one step of compaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Compaction {
-    /// Where to resume. `None` starts at the first.
+    /// The key in the compaction queue after which to resume. `None` starts at the beginning.
     pub after: Option<Key>,
-    /// The replicated events. Only writes superseded by one of these may be erased.
+    /// The replicated events. Only an event that one of these has superseded may be erased.
     pub replicated: Arc<Vector>,
 }
 
 /// For each room, the Unix millisecond up to which its messages have expired.
 pub type RetentionCutoffs = Arc<BTreeMap<RoomId, u64>>;
 
-/// Where a sweep over message identities resumes. `None` starts at the beginning.
+/// The identity after which a scan of all message identities resumes. `None` starts at the
+/// beginning.
 pub type SweepAfter = Option<Identity>;
 
 impl Batch {
-    /// Whether the batch has nothing urgent. Counts of peer disks can wait.
+    /// Whether the batch has nothing urgent. The event counts of other servers, the time and the
+    /// retention cutoffs can wait for the next write.
     pub fn can_wait(&self) -> bool {
         self.entries.is_empty()
             && self.roster.is_none()
@@ -156,32 +184,33 @@ impl Batch {
     }
 }
 
-/// The disk that currently holds a configured server name, and its version.
+/// The server that currently has a server name, and its version. A server is identified by its
+/// disk, so a name gets a new holder when the disk is replaced.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NameHolder {
     /// The server name.
     pub slot: ServerName,
-    /// The disk.
+    /// The ID of the holder's disk.
     pub server: ServerId,
-    /// The generation of its certificate.
+    /// The generation of the holder's certificate.
     pub generation: Generation,
-    /// The minor version that it spoke when it was last linked, if known.
+    /// The minor protocol version that the holder used when it was last connected, if known.
     pub minor: Option<u16>,
 }
 
 /// How a written event affected the timeline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Outcome {
-    /// It is not a message, or its kind is unknown.
+    /// The event is not a message, or its kind is unknown.
     NoMessage,
     /// A new message.
     New,
-    /// A message that already exists with a smaller key.
+    /// The message already exists with a smaller key, so this event is only an alias.
     Alias {
         /// The existing key.
         of: Key,
     },
-    /// A message that existed with a larger key and now moves.
+    /// The message existed with a larger key, and moves to this event's key.
     Moved {
         /// Its previous key.
         from: Key,
@@ -197,39 +226,42 @@ pub enum Outcome {
 pub struct Committed {
     /// The outcome of each event, in batch order.
     pub outcomes: Vec<Outcome>,
-    /// The checksums of the rooms that it changed.
+    /// The new checksums of the rooms that the batch changed.
     pub sums: Vec<(RoomId, RoomChecksum)>,
-    /// The progress of the sweep, if it ran one.
+    /// The progress of the sweep, if the batch ran a step of it.
     pub swept: Option<Swept>,
-    /// The progress of the compaction, if it ran one.
+    /// The progress of the compaction, if the batch ran a step of it.
     pub compacted: Option<Compacted>,
-    /// The state after the batch of every annotated message that its events concern.
+    /// The new state of each annotated message that the batch's events concern.
     pub annotated: BTreeMap<Identity, Annotations>,
-    /// The files whose messages entered a timeline, or left it (`None`).
+    /// The messages with a file that entered a timeline (`Some`) or left it (`None`).
     pub files: BTreeMap<Identity, Option<FileRow>>,
-    /// The users who follow each thread that has a new reply, by its first message. They may have lost access.
+    /// For the first message of each thread that has a new reply, the users who follow the thread.
+    /// Some of them may have lost access to it.
     pub thread_followers: BTreeMap<Identity, Vec<AccountId>>,
-    /// The users and conversations whose Activity may have changed. [`activity::EVERYONE`] stands for all members.
+    /// The users and conversations whose [Activity](activity) may have changed.
+    /// [`activity::EVERYONE`] stands for all members.
     pub activity: BTreeSet<(AccountId, RoomId)>,
     /// The users whose reminders or scheduled messages have changed.
     pub plans: BTreeSet<AccountId>,
-    /// The earliest position that was added to the list of due notifications: see [`scheduled::PlanQuery::Due`].
+    /// The earliest position that the batch added to the list of reminders and of scheduled
+    /// messages that could not be sent. See [`scheduled::PlanQuery::Due`].
     pub first_alert: Option<Key>,
 }
 
-/// The progress of an incremental erase.
+/// How far a step of the sweep or of compaction has got.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum EraseProgress<T> {
-    /// There may be more after this.
+    /// There may be more to do. The next step resumes after this position.
     Upto(T),
     /// The scan is complete.
     All,
 }
 
-/// The progress of erasing expired messages.
+/// The progress of the sweep.
 pub type Swept = EraseProgress<Identity>;
 
-/// The progress of erasing superseded register writes.
+/// The progress of compaction.
 pub type Compacted = EraseProgress<Key>;
 
 /// The number of messages in a room's timeline, and an order-independent hash of them.
@@ -242,11 +274,13 @@ pub struct RoomChecksum {
 }
 
 impl RoomChecksum {
+    /// Adds a message, given its [`entry_hash`].
     pub(crate) const fn add(&mut self, hash: u64) {
         self.messages = self.messages.wrapping_add(1);
         self.digest = self.digest.wrapping_add(hash);
     }
 
+    /// Removes a message, given its [`entry_hash`].
     const fn remove(&mut self, hash: u64) {
         self.messages = self.messages.wrapping_sub(1);
         self.digest = self.digest.wrapping_sub(hash);
@@ -266,7 +300,7 @@ pub(crate) fn entry_hash(key: Key, event: &Event) -> u64 {
     first_eight(&hasher.finalize())
 }
 
-/// The retention cutoff stored in a register.
+/// The retention cutoff in a room's [`Register::Floor`], in Unix milliseconds, or 0 if it has none.
 fn cutoff_of(register: Option<&Register>) -> u64 {
     match register {
         Some(Register::Floor { ms, .. }) => *ms,
@@ -274,26 +308,32 @@ fn cutoff_of(register: Option<&Register>) -> u64 {
     }
 }
 
-/// Whether a message id is before a room's retention cutoff. A cutoff of 0 means none.
+/// Whether the time in a message's ID is at or before a retention cutoff, so that the message has
+/// expired. A cutoff of 0 means none.
 #[doc(hidden)]
 pub const fn is_before_cutoff(mid: Mid, cutoff_ms: u64) -> bool {
     cutoff_ms > 0 && mid.unix_ms() <= cutoff_ms
 }
 
-/// How far the id of a change may be ahead of its timestamp, in milliseconds. This is the allowed
-/// clock skew.
-const AHEAD_MS: u64 = 2000;
+/// How far the time in an indexed change's ID may be ahead of the change's timestamp. This is the
+/// allowed clock skew.
+const CHANGE_ID_AHEAD_MS: u64 = 2000;
 
-/// Whether the disk indexes the id of a change with this timestamp. Ids are sorted by their time,
-/// but a change's id may contain any time. One without a time would sort first and make the
-/// database rewrite tables that it can leave alone while rows arrive in order. One far ahead would
-/// force a lookup for every message, since only an id newer than all others is certainly new.
+/// Whether the disk indexes a change with this ID and timestamp, so that a retry finds it.
+///
+/// The index is sorted by the time in the IDs, but a client may put any time there. Two kinds of
+/// IDs are left out, because they would slow the database down. An ID with the time 0 would sort
+/// first, and make the database rewrite tables that it can leave alone while rows arrive in order.
+/// An ID far in the future would force a lookup for every message, since only an ID that is newer
+/// than all others is certainly new.
 #[doc(hidden)]
-pub fn indexes_change_id(name: Mid, stamp: Hlc) -> bool {
-    (1..=stamp.ms().saturating_add(AHEAD_MS)).contains(&name.unix_ms())
+pub fn indexes_change_id(mid: Mid, timestamp: Hlc) -> bool {
+    let latest_ms = timestamp.ms().saturating_add(CHANGE_ID_AHEAD_MS);
+    (1..=latest_ms).contains(&mid.unix_ms())
 }
 
-/// Whether an event is still shown: it is about no message, or one after the retention cutoff.
+/// Whether an event is still shown under a retention cutoff. Only an expired message and the
+/// updates about it are not.
 #[doc(hidden)]
 pub fn is_retained(event: &Event, cutoff_ms: u64) -> bool {
     if bug!(FloorOnStamp) {
@@ -302,10 +342,13 @@ pub fn is_retained(event: &Event, cutoff_ms: u64) -> bool {
     event.subject().is_none_or(|identity| !is_before_cutoff(identity.mid, cutoff_ms))
 }
 
-/// One row to write. The store decides the key layout.
+/// One row to write or remove. The store decides the layout on disk.
+///
+/// Besides the rooms' timelines there are other lists of keys, such as a thread's replies. Each is
+/// stored as a timeline too, under a made-up room ID.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Row {
-    /// Append to a log.
+    /// Append an event to its log.
     Event(Entry),
     /// Replace an event of a log with its stub.
     Void(Entry),
@@ -313,43 +356,43 @@ pub enum Row {
     AddToTimeline(RoomId, Key),
     /// Remove a message from a room's timeline.
     RemoveFromTimeline(RoomId, Key),
-    /// All keys of a message identity, in ascending order. The first is its timeline entry.
+    /// Set all keys of a message identity, in ascending order. The first is its timeline entry.
     Keys(Identity, Vec<Key>),
     /// Remove a message identity.
     ForgetKey(Identity),
-    /// A register's merged value.
+    /// Set a register's merged value.
     Register(RegisterKey, Register),
     /// Remove a register.
     ForgetRegister(RegisterKey),
-    /// The record of an annotated message.
+    /// Set the record of an annotated message.
     Annotations(Identity, AnnotationRecord),
-    /// Remove that record.
+    /// Remove the record of an annotated message.
     ForgetAnnotations(Identity),
-    /// Write or remove a user's record of a message.
+    /// Set a user's Activity record of a message, or remove it (`None`).
     Activity(AccountId, Identity, Option<ActivityRecord>),
-    /// Add or remove the row of a message's file.
+    /// Set the row of a message's file, or remove it (`None`).
     File(Identity, Option<FileRow>),
-    /// Queue an event to be erased.
+    /// Add an event to the compaction queue.
     Superseded(Key, Successor),
-    /// Remove an event from that queue.
+    /// Remove an event from the compaction queue.
     ForgetSuperseded(Key),
-    /// A room's checksum.
+    /// Set a room's checksum.
     RoomChecksum(RoomId, RoomChecksum),
-    /// What another server holds of a log.
+    /// Set how many events of a log another server has on its disk.
     Disk(ServerId, Log, u64),
-    /// Forget all [`Row::Disk`]s of that server.
+    /// Remove all [`Row::Disk`]s of a server.
     ForgetDisk(ServerId),
-    /// The holder of a server name.
+    /// Set the holder of a server name.
     Slot(NameHolder),
-    /// The disk's health.
+    /// Set this disk's health.
     DiskHealth(DiskHealth),
-    /// The cluster time.
+    /// Save the cluster time.
     Time(SavedTime),
 }
 
 /// The lookups that a store provides. They see everything written by earlier batches.
 pub trait StoreReader {
-    /// Why a look-up failed.
+    /// Why a lookup failed.
     type Error;
 
     /// Events `from..=to` of a log, in order, until `bytes_max` (by [`Event::cost`]) is exceeded.
@@ -383,8 +426,9 @@ pub trait StoreReader {
     /// The read failed.
     fn keys(&self, identity: &Identity) -> Result<Vec<Key>, Self::Error>;
 
-    /// Up to `limit` message identities after `after`, in message id order, with id times up to
-    /// `upto_ms`. Each comes with all its keys in ascending order.
+    /// Up to `limit` identities of messages and changes after `after`, in the order of their IDs.
+    /// Only IDs with a time up to `upto_ms` are included. Each identity comes with all its keys in
+    /// ascending order.
     ///
     /// # Errors
     /// The read failed.
@@ -407,13 +451,13 @@ pub trait StoreReader {
     /// The read failed.
     fn feature_keys(&self, feature: u16, room: RoomId) -> Result<Vec<RegisterKey>, Self::Error>;
 
-    /// The record of a message, if it is annotated.
+    /// The record of a message's edits, reactions and replies, or `None` if it has no record.
     ///
     /// # Errors
     /// The read failed.
     fn annotations(&self, message: &Identity) -> Result<Option<AnnotationRecord>, Self::Error>;
 
-    /// A user's record of a message.
+    /// A user's Activity record of a message.
     ///
     /// # Errors
     /// The read failed.
@@ -423,7 +467,8 @@ pub trait StoreReader {
         message: &Identity,
     ) -> Result<Option<ActivityRecord>, Self::Error>;
 
-    /// Up to `limit` of a user's records in one conversation or in all, the newest of each conversation first.
+    /// Up to `limit` of a user's Activity records, each with its message. They are from `room`, or
+    /// from all conversations if that is `None`. Within a conversation, the newest come first.
     ///
     /// # Errors
     /// The read failed.
@@ -434,7 +479,8 @@ pub trait StoreReader {
         limit: usize,
     ) -> Result<Vec<(Identity, ActivityRecord)>, Self::Error>;
 
-    /// Up to `limit` entries of a list before a key, newest first. By default, this scans the records.
+    /// Up to `limit` entries of an Activity list before a key, newest first. Each is a position in
+    /// the list and a message. By default, the list is computed from the records.
     ///
     /// # Errors
     /// The read failed.
@@ -447,14 +493,14 @@ pub trait StoreReader {
         list.scan(self, before, limit)
     }
 
-    /// The users who have a record of a message, and whether each follows its thread.
+    /// The users who have an Activity record of a message, each with whether they follow its
+    /// thread.
     ///
     /// # Errors
     /// The read failed.
     fn activity_accounts(&self, message: &Identity) -> Result<Vec<(AccountId, bool)>, Self::Error>;
 
-    /// Up to `limit` superseded events that are not erased yet, in key order, starting after
-    /// `after`.
+    /// Up to `limit` entries of the compaction queue after `after`, in key order.
     ///
     /// # Errors
     /// The read failed.
@@ -491,7 +537,7 @@ pub struct LoadedState {
     pub sums: Vec<(RoomId, RoomChecksum)>,
     /// Every file whose message is in a timeline.
     pub files: Vec<(Identity, FileRow)>,
-    /// What other servers have announced to hold.
+    /// How much of each log other servers have on their disks, as `(server, log, event count)`.
     pub disks: Vec<(ServerId, Log, u64)>,
     /// The holder of each server name.
     pub slots: Vec<NameHolder>,
@@ -504,20 +550,22 @@ pub struct LoadedState {
 }
 
 impl LoadedState {
-    /// The last timestamp of each log that a server's clock has stamped.
+    /// The last timestamp of each log. The logs of imports are left out, because their timestamps
+    /// don't come from a server's clock.
     pub fn last_stamps(&self) -> impl Iterator<Item = Hlc> {
-        self.logs.iter().filter(|log| !log.log.origin.is_import()).map(|log| log.hlc)
+        self.logs.iter().filter(|loaded| !loaded.log.origin.is_import()).map(|loaded| loaded.hlc)
     }
 
     /// The feature number of every feature register, with repetitions.
     pub fn features(&self) -> impl Iterator<Item = u16> {
-        self.registers.iter().filter_map(|(name, _)| match name {
+        self.registers.iter().filter_map(|(register, _)| match register {
             RegisterKey::Feature(feature, ..) => Some(*feature),
             _ => None,
         })
     }
 
-    /// Whether features have changed anything, which servers of the first release cannot read.
+    /// Whether any feature has written a register. Servers of the first release cannot read the
+    /// `Change` events that do that.
     pub fn uses_changes(&self) -> bool {
         self.features().next().is_some()
     }
@@ -593,9 +641,9 @@ pub trait Store {
     fn reader(&self) -> Self::Reader;
 }
 
-/// Reads a disk.
+/// A handle that answers queries from a [`Store`], on any thread.
 pub trait Reader: Clone + Send + 'static {
-    /// Answers a query; sees every batch whose commit returned.
+    /// Answers a query. The answer reflects every batch whose commit has returned.
     ///
     /// # Errors
     /// The disk failed or is damaged.

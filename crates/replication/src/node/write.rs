@@ -1,4 +1,16 @@
-//! Appends events to this server's own log, and decides when client writes are rejected.
+//! Appends the events that this server writes, and decides when client writes are rejected.
+//!
+//! The chat layer checks [`Node::writable`] and then appends an event, which gets the next
+//! timestamp and sequence number in the log of this run. The event is sent to the peers and written
+//! to disk later, together with the others of its batch.
+//!
+//! Timestamps must increase within a log. Two kinds of events need a timestamp that may not fit
+//! into the log of this run, so they go to additional logs:
+//!
+//! - An *override* repeats a write of a register whose current value is dated far in the future.
+//!   It is dated later still, so that it wins.
+//! - A *copy* repeats an event that a client has brought from another server, such as a ban that
+//!   is not replicated yet. It keeps the original's timestamp.
 
 use chatty_protocol::text;
 use chatty_protocol::types::event::{
@@ -10,8 +22,8 @@ use chatty_protocol::types::translatable::Text;
 
 use super::{Departure, Node};
 
-/// How far a message's id may be ahead of an estimated cluster time. Retention goes by ids, so this
-/// is also how much longer a client can make its message last.
+/// How far a message's ID may be ahead of an estimated cluster time: 90 days. Messages expire by
+/// the time in their IDs, so this is also how much longer a client can make its message last.
 const OUTAGE_MAX_MS: u64 = 90 * 86_400_000;
 
 /// Why client writes are rejected.
@@ -20,9 +32,9 @@ const OUTAGE_MAX_MS: u64 = 90 * 86_400_000;
 pub enum Unwritable {
     /// This server's clock is wrong.
     Clock,
-    /// Another host continues the same run.
+    /// Another host writes to the log of this run too, so events from here would reach nobody.
     Forked,
-    /// The disk is full or fails.
+    /// The disk is full or failing. The text is the message for clients.
     Disk(&'static str),
     /// Too much is waiting to be written to the disk.
     Behind,
@@ -55,7 +67,8 @@ impl Node {
         Ok(())
     }
 
-    /// The message for clients if the disk prevents writes, or else `None`. The server's log has the details.
+    /// The message for clients if the disk prevents writes, or else `None`. The details are only
+    /// logged for the operator.
     #[doc(hidden)]
     pub fn refuses_writes(&self) -> Option<&'static str> {
         match (self.has_disk_space, self.disk_failing) {
@@ -65,16 +78,20 @@ impl Node {
         }
     }
 
-    /// The latest time that a new message's id may carry.
+    /// The latest time that a new message's ID may carry, in Unix milliseconds.
     ///
-    /// An estimated cluster time lags by the length of the outage, so an id that was made before the outage, or from a
-    /// right clock, may be far ahead of it. It may then be up to [`OUTAGE_MAX_MS`] ahead, but not beyond
-    /// the certificate's expiry.
+    /// Normally that is the current time plus a tolerance. But if the host's clock is behind after
+    /// an outage, the cluster time is an *estimate*: it continues from the last time that was
+    /// saved, and so lags by the length of the outage. An ID that was made before the outage, or
+    /// from a correct clock, may be far ahead of that estimate. The limit then extends to the
+    /// expiry of this server's certificate, but by at most [`OUTAGE_MAX_MS`].
     #[doc(hidden)]
     pub fn latest_id_ms(&self, now: Now) -> u64 {
+        // If this server's time was just set back, its clients may still go by the old time.
         let tolerance_ms = self.config.timing.max_skew_ms + self.drift.client_lead_ms(now.time);
         let latest_ms = self.clock.client_time_ms(now).saturating_add(tolerance_ms);
 
+        // The cluster time is ahead of the host's clock only while it is an estimate.
         let is_estimate = self.time.lead_ms(now.time) > 0;
         match self.certificate_ends_ms {
             Some(expires_ms) if is_estimate => {
@@ -84,8 +101,11 @@ impl Node {
         }
     }
 
-    /// Appends an event with a timestamp later than what its writer has seen. It is pushed and
-    /// written at the end of the tick. The first event of a log is preceded by a boot event.
+    /// Appends an event to the log of this run, and returns its key. The first event of the log is
+    /// preceded by a boot event.
+    ///
+    /// `seen` is the newest timestamp that the event's author has seen. The event gets a later one,
+    /// unless `seen` is too far ahead. `about` has the event's room, its author and its ID.
     ///
     /// # Errors
     /// The body is longer than other servers accept. Nothing is appended.
@@ -100,7 +120,8 @@ impl Node {
         self.append_kind(now, seen, about, (body.kind(), body.encode()))
     }
 
-    /// Appends an event given as a kind and an encoded body.
+    /// Like [`Self::append`], for a body that is already encoded. `payload` has the number of its
+    /// kind and its bytes.
     ///
     /// # Errors
     /// The body is longer than other servers accept. Nothing is appended.
@@ -117,10 +138,11 @@ impl Node {
         self.append_with_time(now, now.wall_ms, seen, identity, EncodedBody(kind, bytes))
     }
 
-    /// Appends a copy of a write, with a timestamp later than `winner`, which is when its register was last written.
+    /// Appends an override: a repetition of a register write, with a timestamp later than `winner`.
     ///
-    /// This is for a `winner` that is too far ahead for this server's clock to follow. Timestamps increase within a log,
-    /// so the copy goes to a log of its own, and the clock is not advanced.
+    /// `winner` is the timestamp of the register's current value, which is too far ahead for this
+    /// server's clock to follow. The override goes to a separate log, and the clock is not
+    /// advanced.
     #[doc(hidden)]
     pub fn append_override(
         &mut self,
@@ -129,11 +151,11 @@ impl Node {
         identity: Identity,
         body: EncodedBody,
     ) {
-        let (log, last) = match self.overrides {
+        let (log, last_hlc) = match self.overrides {
             Some(overrides) => overrides,
             None => (self.new_log(now), Hlc::default()),
         };
-        let hlc = winner.max(last).next();
+        let hlc = winner.max(last_hlc).next();
         let seq = self.broadcast.held_of(log) + 1;
         self.overrides = Some((log, hlc));
 
@@ -143,24 +165,28 @@ impl Node {
         self.broadcast.append_to(log, event);
     }
 
-    /// Appends a copy of another server's event. It keeps its timestamp, so that it merges exactly like the original.
-    /// Timestamps increase within a log, so copies have a log of their own. A copy that is not newer than the last one
-    /// starts another log.
+    /// Appends a copy of another server's event, and returns the copy's key. The copy keeps the
+    /// timestamp, so that it merges exactly like the original.
+    ///
+    /// Copies go to a separate log. A copy that is not newer than the previous one starts another
+    /// log.
     #[doc(hidden)]
     pub fn append_copy(&mut self, now: Now, original: &Event) -> Key {
         let log = match self.copies {
-            Some((log, last)) if last < original.hlc => log,
+            Some((log, last_hlc)) if last_hlc < original.hlc => log,
             _ => self.new_log(now),
         };
         self.copies = Some((log, original.hlc));
 
         if original.kind == Change::KIND {
+            // Disconnect the peers that are too old for the change's feature.
             self.use_change(now, &original.body);
         }
         self.clock.observe(now, original.hlc);
 
         let copy = Event { seq: self.broadcast.held_of(log) + 1, ..original.clone() };
-        self.broadcast.append_to(log, copy).event.key(log.origin)
+        let entry = self.broadcast.append_to(log, copy);
+        entry.event.key(log.origin)
     }
 
     /// Makes up the ID of an additional log, for events that can't go into the log of this run.
@@ -168,7 +194,8 @@ impl Node {
         Log::of(Origin::at(now.wall_ms, self.rng.bits128()))
     }
 
-    /// Appends an event that was first created at `wall_ms`.
+    /// Like [`Self::append_kind`], with the event's time of creation in `wall_ms`. That is earlier
+    /// than `now` for an event that was recovered from a damaged disk and is written again.
     ///
     /// # Errors
     /// As for [`Self::append_kind`].
@@ -180,13 +207,14 @@ impl Node {
         identity: Identity,
         body: EncodedBody,
     ) -> Result<Key, Text> {
-        if self.broadcast.next_seq() == 1 {
+        let is_log_empty = self.broadcast.next_seq() == 1;
+        if is_log_empty {
             self.append_boot(now)?;
         }
-        self.append_one(now, wall_ms, seen, identity, body)
+        self.stamp_and_append(now, wall_ms, seen, identity, body)
     }
 
-    /// Appends the first event of this run's log, which says whose log it is.
+    /// Appends the *boot event*: the first event of this run's log, which says whose log it is.
     fn append_boot(&mut self, now: Now) -> Result<Key, Text> {
         let me = &self.config.me;
         let boot = Body::Boot(Boot {
@@ -196,13 +224,15 @@ impl Node {
             prev: me.prev,
             addr: me.addr.clone(),
         });
+
+        // A boot event has no room, author or ID.
         let nobody =
             Identity { room: RoomId::new(0), account: AccountId::new(0), mid: Mid::new(0) };
-        self.append_one(now, now.wall_ms, Hlc::default(), nobody, EncodedBody::from(&boot))
+        self.stamp_and_append(now, now.wall_ms, Hlc::default(), nobody, EncodedBody::from(&boot))
     }
 
     /// Gives an event its timestamp and sequence number, and appends it to this run's log.
-    fn append_one(
+    fn stamp_and_append(
         &mut self,
         now: Now,
         wall_ms: u64,
@@ -223,9 +253,11 @@ impl Node {
         }
 
         if kind == Change::KIND {
+            // Disconnect the peers that are too old for the change's feature.
             self.use_change(now, &bytes);
         }
 
+        // The cluster time keeps track of issued timestamps, and of whether they were estimates.
         self.time.stamping(now.time);
         let event = Event {
             seq: self.broadcast.next_seq(),

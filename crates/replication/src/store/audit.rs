@@ -1,7 +1,11 @@
-//! Indexes and reads the audit log's records.
+//! Indexes and reads the audit log, which records what administrators and moderators have done.
 //!
-//! A retry on another server may write a record again. As with messages, only the event with the smallest key is shown, and
-//! the retention sweep finds all of them by their identity.
+//! Each record is an event. The keys of all records are listed in one timeline, which an
+//! [`AuditQuery`] scans from the newest backwards.
+//!
+//! If a request is retried on another server, its record may be written twice. The copies have the
+//! same identity. As with messages, only the copy with the smallest key is shown, and the retention
+//! sweep finds all copies by their identity.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,18 +25,23 @@ const SCANNED_MAX: usize = 5000;
 /// Selects a page of records.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct AuditQuery {
+    /// Only records of this category, or `None` for all.
     #[doc(hidden)]
     pub category: Option<AuditCategory>,
+    /// Only records in which this user is the actor or the target, or `None` for all.
     #[doc(hidden)]
     pub user: Option<AccountId>,
-    /// The rooms whose private records the reader can see, or `None` if they can see all.
+    /// The rooms that the reader moderates. Records about other private rooms are left out. `None`
+    /// means that the reader can see all records.
     #[doc(hidden)]
     pub moderated: Option<BTreeSet<RoomId>>,
+    /// Only records before this key.
     #[doc(hidden)]
     pub before: Key,
+    /// The maximum number of records.
     #[doc(hidden)]
     pub limit: usize,
-    /// The durable events.
+    /// The events that are on disk. Only records among these are returned.
     #[doc(hidden)]
     pub within: Arc<Vector>,
 }
@@ -40,15 +49,16 @@ pub struct AuditQuery {
 /// The result of an [`AuditQuery`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct FoundRecords {
-    /// Newest first, with their IDs.
+    /// The records with their keys and IDs, newest first.
     #[doc(hidden)]
     pub records: Vec<(Key, Mid, AuditRecord)>,
-    /// Where to continue.
+    /// The `before` of the next page, or `None` if there are no more records.
     #[doc(hidden)]
     pub next: Option<Key>,
 }
 
 impl AuditQuery {
+    /// Whether a record passes the query's filters, and the reader is allowed to see it.
     fn matches(&self, record: &AuditRecord) -> bool {
         let category = AuditAction::from_code(&record.action).map(AuditAction::category);
         if self.category.is_some() && self.category != category {
@@ -62,7 +72,10 @@ impl AuditQuery {
         self.moderated.as_ref().is_none_or(|moderated| moderated.contains(&room))
     }
 
+    /// Reads the page. It may be short although more records follow, because at most
+    /// [`SCANNED_MAX`] are examined.
     pub(super) fn answer<S: StoreReader>(&self, store: &S) -> Result<FoundRecords, S::Error> {
+        // The audit log's retention cutoff is stored under a made-up room.
         let cutoff = cutoff_ms(store, AUDIT_ROOM)?;
         let keys = store.keys_before(timeline::audit(), self.before, SCANNED_MAX)?;
         // If the scan has reached its limit, the next query continues from its last key.
@@ -83,7 +96,8 @@ impl AuditQuery {
             }
 
             if found.records.len() == self.limit {
-                found.next = found.records.last().map(|(last, ..)| *last);
+                // The page is full and this record is left over, so there is a next page.
+                found.next = found.records.last().map(|(last_key, ..)| *last_key);
                 break;
             }
             found.records.push((key, identity.mid, record));
@@ -93,10 +107,12 @@ impl AuditQuery {
 }
 
 impl<S: StoreReader> WriteBatch<'_, S> {
-    /// Indexes an event if it is a record.
+    /// Adds an event to the audit log's timeline, if it is an audit record.
     pub(super) fn audit(&mut self, entry: &Entry) -> Result<(), S::Error> {
         let Some((identity, _)) = entry.event.audit_record() else { return Ok(()) };
         self.rows.push(Row::AddToTimeline(timeline::audit(), entry.event.key(entry.log.origin)));
+
+        // List the event under its identity, so that reads and the retention sweep find all copies.
         self.remember(identity, entry, ERASED_MAX)
     }
 }

@@ -1,6 +1,8 @@
-//! Reads a log from its first event and verifies each against the hash chain.
+//! Computes and verifies a log's hash chain, one event after another from the first.
 //!
-//! Everything that reads whole logs uses this: scrubbing, repair, backup and backup verification.
+//! An event's *chain value* is a hash of the event and of the previous chain value. A store keeps
+//! it with each event, so recomputing it reveals a damaged or missing event. Scrubbing, repair,
+//! backup and backup verification all use a [`ChainVerifier`] when they read whole logs.
 
 use std::sync::Arc;
 
@@ -12,14 +14,14 @@ use super::Entry;
 /// A position in a log, with the hash chain up to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ChainVerifier {
-    /// The number of the next event.
+    /// The sequence number of the next event.
     pub next: u64,
-    /// The chain before it.
+    /// The chain value of all events before `next`.
     pub chain: u64,
 }
 
 impl ChainVerifier {
-    /// Before the first event.
+    /// The position before a log's first event.
     pub const START: Self = Self { next: 1, chain: CHAIN_START };
 
     /// The position after `event`, or `None` if it is not the next one.
@@ -28,19 +30,23 @@ impl ChainVerifier {
         is_next.then(|| Self { next: self.next + 1, chain: event.chain(self.chain) })
     }
 
-    /// Advances past the next event and returns it with its chain value. Returns `None` for any
-    /// other event.
+    /// Advances past `event`, and returns it with its computed chain value. If its sequence number
+    /// is not the next one, returns `None` and does not advance.
     pub fn follow(&mut self, log: Log, event: Arc<Event>) -> Option<Entry> {
         *self = self.after(&event)?;
         Some(Entry { log, event, chain: self.chain })
     }
 
-    /// Advances past the next entry if its number and chain value are correct, and returns whether
-    /// they are.
+    /// Advances past `entry` and returns `true`, if it has the next sequence number and the correct
+    /// chain value. Otherwise returns `false` and does not advance.
     pub fn verify(&mut self, entry: &Entry) -> bool {
-        let after = self.after(&entry.event).filter(|after| after.chain == entry.chain);
-        *self = after.unwrap_or(*self);
-        after.is_some()
+        let Some(after) = self.after(&entry.event) else { return false };
+        if after.chain != entry.chain {
+            return false;
+        }
+
+        *self = after;
+        true
     }
 }
 
@@ -66,14 +72,14 @@ mod tests {
     #[test]
     fn verifier_accepts_only_intact_entries_in_order() {
         let log = Log::of(Origin::new(9));
-        let mut written = ChainVerifier::START;
-        assert_eq!(written.follow(log, event(2)), None);
-        let entries = [1, 2].map(|seq| written.follow(log, event(seq)).unwrap());
-        let other = Entry { chain: 5, ..entries[0].clone() };
+        let mut writer = ChainVerifier::START;
+        assert_eq!(writer.follow(log, event(2)), None);
+        let entries = [1, 2].map(|seq| writer.follow(log, event(seq)).unwrap());
+        let wrong_chain = Entry { chain: 5, ..entries[0].clone() };
 
-        let mut walk = ChainVerifier::START;
-        let passed =
-            [&entries[1], &other, &entries[0], &entries[1]].map(|entry| walk.verify(entry));
-        assert_eq!((passed, walk), ([false, false, true, true], written));
+        let mut verifier = ChainVerifier::START;
+        let passed = [&entries[1], &wrong_chain, &entries[0], &entries[1]]
+            .map(|entry| verifier.verify(entry));
+        assert_eq!((passed, verifier), ([false, false, true, true], writer));
     }
 }

@@ -1,13 +1,21 @@
 //! Executes a [`Query`] against a disk's contents, for both the database and the simulator's disk.
 //!
-//! Many queries have a version vector `within`, and return only the events that it covers. A key
-//! *fits* if its event may be returned.
+//! [`answer`] passes most queries on to other modules. This file itself reads a page of a timeline,
+//! the urgent messages, the messages that wait for an account, and what a reconnecting client
+//! missed.
+//!
+//! - Many queries have a version vector `within`, and return only the events that it covers. A key
+//!   *fits* if its event may be returned.
+//! - A message that was resent to another server has several events, and so several keys. Its
+//!   timeline has the smallest, so the message *moves* when an event with a smaller key arrives.
+//! - An *update* is an entry that tells clients about a change to a message, such as an edit. A
+//!   deleted message is read as the update that reports its deletion.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::event::Event;
-use chatty_protocol::types::id::{AccountId, RoomId};
+use chatty_protocol::types::id::{AccountId, Log, RoomId};
 use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::session::Line;
@@ -15,18 +23,20 @@ use chatty_protocol::wire::session::Line;
 use super::annotations::AnnotationReader;
 use super::selection::{entries_of, select, select_merged};
 use super::timeline::{self, Timeline};
-use super::{Query, Rows, StoreReader, activity, count, cutoff_of, is_retained, search};
+use super::{Entry, Query, Rows, StoreReader, activity, count, cutoff_of, is_retained, search};
 use crate::store::register::RegisterKey;
 use crate::store::scrub;
 
 /// How many bytes of a log are read at once when scanning for a client's missed entries.
 const SCAN_BYTES: usize = 256 * 1024;
-/// The most urgent messages that are read, and the most open alerts.
+/// A query returns at most this many urgent messages, and at most this many open alerts.
 const URGENT_MAX: usize = 4096;
-/// The search for those ends after this many steps of [`URGENT_MAX`] keys.
+/// The scan for urgent messages and alerts ends after this many steps of [`URGENT_MAX`] keys.
 const URGENT_STEPS_MAX: usize = 64;
 /// A page scans at most this many steps, each with as many keys as the page can hold.
 const PAGE_STEPS_MAX: usize = 10;
+/// How many keys are read at once for [`Query::Waiting`].
+const WAITING_STEP: usize = 256;
 
 /// Answers a query.
 ///
@@ -39,18 +49,21 @@ pub fn answer<S: StoreReader>(store: &S, query: &Query) -> Result<Rows, S::Error
         }
         Query::Page { room, before, limit, within } => {
             let fits = |key: Key| within.covers(key.event());
-            let (entries, more) =
+            let (entries, has_more) =
                 page(store, *room, Timeline::whole(*room), *before, *limit, fits)?;
-            Rows::Page(entries, more)
+            Rows::Page(entries, has_more)
         }
-        Query::Lines(messages) => Rows::Page(entries_of(store, messages.iter().copied())?, false),
+        Query::Lines(messages) => {
+            let has_more = false;
+            Rows::Page(entries_of(store, messages.iter().copied())?, has_more)
+        }
         Query::Select { room, selection, within } => {
-            let (entries, more) = select(store, *room, selection, within)?;
-            Rows::Page(entries, more)
+            let (entries, has_more) = select(store, *room, selection, within)?;
+            Rows::Page(entries, has_more)
         }
         Query::SelectMerged { room, earlier, selection, within } => {
-            let (entries, more) = select_merged(store, *room, earlier, selection, within)?;
-            Rows::Page(entries, more)
+            let (entries, has_more) = select_merged(store, *room, earlier, selection, within)?;
+            Rows::Page(entries, has_more)
         }
         Query::Activity(query) => Rows::Activity(Box::new(activity::answer(store, query)?)),
         Query::Plans(query) => Rows::Plans(Box::new(query.answer(store)?)),
@@ -58,14 +71,16 @@ pub fn answer<S: StoreReader>(store: &S, query: &Query) -> Result<Rows, S::Error
             let mut annotations = AnnotationReader::new(store).naming_voters();
             let entries =
                 entries_of(store, [*message])?.into_iter().map(|entry| annotations.current(entry));
-            Rows::Page(entries.collect::<Result<_, _>>()?, false)
+            let has_more = false;
+            Rows::Page(entries.collect::<Result<_, _>>()?, has_more)
         }
         Query::Audit(query) => Rows::Audit(query.answer(store)?),
         Query::Urgent { since_ms, within } => urgent(store, *since_ms, within)?,
         Query::Search(query) => Rows::Searched(search::scan(store, query)?),
         Query::Since { cursor, within, rooms, scan_max, bytes_max } => {
-            let news = if bug!(ImportReplayed) { &**within } else { &within.without_imports() };
-            since(store, cursor, news, rooms, *scan_max, *bytes_max)?
+            // Imported messages are history, so a client has not missed them.
+            let missable = if bug!(ImportReplayed) { &**within } else { &within.without_imports() };
+            since(store, cursor, missable, rooms, *scan_max, *bytes_max)?
         }
         Query::Waiting { account, rooms, within, limit, bytes_max, scan_max } => {
             let budget = QueryBudget { keys: *scan_max, bytes: *bytes_max };
@@ -82,18 +97,26 @@ pub fn answer<S: StoreReader>(store: &S, query: &Query) -> Result<Rows, S::Error
     })
 }
 
-/// A room's retention cutoff in Unix milliseconds.
+/// A room's retention cutoff in Unix milliseconds, or 0 if it has none.
 pub(super) fn cutoff_ms<S: StoreReader>(store: &S, room: RoomId) -> Result<u64, S::Error> {
     Ok(cutoff_of(store.register(&RegisterKey::Floor(room))?.as_ref()))
 }
 
 /// The event with this key as it is stored, without its annotations.
 pub(super) fn entry_at<S: StoreReader>(store: &S, key: Key) -> Result<Option<Line>, S::Error> {
-    let entries = store.events(key.event().log, key.seq, key.seq, 1)?;
-    Ok(entries.into_iter().next().map(|entry| Line { origin: key.origin, event: entry.event }))
+    let entry = read_event(store, key.event().log, key.seq)?;
+    Ok(entry.map(|entry| Line { origin: key.origin, event: entry.event }))
 }
 
-/// The newest urgent messages and open alerts, and whether open alerts were left out.
+/// Reads the event with this sequence number from a log.
+fn read_event<S: StoreReader>(store: &S, log: Log, seq: u64) -> Result<Option<Entry>, S::Error> {
+    // A store returns the first event whatever its size.
+    let bytes_max = 1;
+    Ok(store.events(log, seq, seq, bytes_max)?.into_iter().next())
+}
+
+/// Answers [`Query::Urgent`]: the newest urgent messages and open alerts, oldest first, and whether
+/// open alerts were left out.
 fn urgent<S: StoreReader>(store: &S, since_ms: u64, within: &Vector) -> Result<Rows, S::Error> {
     let mut messages = Vec::new();
     let mut alerts = Vec::new();
@@ -105,6 +128,7 @@ fn urgent<S: StoreReader>(store: &S, since_ms: u64, within: &Vector) -> Result<R
         below = *oldest;
 
         for key in keys.into_iter().filter(|key| within.covers(key.event())) {
+            // Read the message's current state. That gives one entry, or none if it has expired.
             let message = entry_at(store, key)?.and_then(|entry| entry.identity());
             for entry in entries_of(store, message)? {
                 // A deleted message is read as an update.
@@ -130,9 +154,12 @@ fn urgent<S: StoreReader>(store: &S, since_ms: u64, within: &Vector) -> Result<R
     Ok(Rows::Page(messages, has_more))
 }
 
-/// Returns up to `limit` entries before `before` that `fits` accepts, oldest first, and whether
-/// there may be more. It scans at most ten times `limit` keys to bound the work. A message that has
-/// just moved to a key that does not fit yet is shown at its old key.
+/// Reads a page of one of `room`'s timelines: up to `limit` messages before the key `before`, in
+/// their current state. Returns them oldest first, and whether there may be more.
+///
+/// `fits` says which keys may be returned. A message that has just moved to a key that does not fit
+/// yet is shown at its old key. The page may be short, because the scan ends after
+/// [`PAGE_STEPS_MAX`] steps.
 pub(super) fn page<S: StoreReader>(
     store: &S,
     room: RoomId,
@@ -165,8 +192,12 @@ pub(super) fn page<S: StoreReader>(
 
             below = key;
             let shown_at = if fits(key) { Some(key) } else { previous_key(store, key, &fits)? };
-            if let Some(key) = shown_at.filter(|key| *key < before)
-                && let Some(entry) = entry_at(store, key)?
+
+            // An old key is larger, so it may belong to a later page. `shows` hides a reply that
+            // is only for its thread, if this timeline does so.
+            if let Some(shown_key) = shown_at
+                && shown_key < before
+                && let Some(entry) = entry_at(store, shown_key)?
                 && timeline.shows(store, &entry, cutoff)?
             {
                 let entry = annotations.current(entry)?;
@@ -182,12 +213,14 @@ pub(super) fn page<S: StoreReader>(
         }
     }
 
-    let more = !timeline.before(store, below, 1)?.is_empty();
+    // All steps are used up, or the last one has just filled the page.
+    let has_more = !timeline.before(store, below, 1)?.is_empty();
     entries.sort_by_key(Line::key);
-    Ok((entries, more))
+    Ok((entries, has_more))
 }
 
-/// The key that a message had before it moved to `position`: its smallest key that fits.
+/// The key that the message at `position` had before it moved there: its smallest key that fits.
+/// `None` if none fits.
 fn previous_key<S: StoreReader>(
     store: &S,
     position: Key,
@@ -198,7 +231,7 @@ fn previous_key<S: StoreReader>(
     Ok(store.keys(&identity)?.into_iter().find(|key| fits(*key)))
 }
 
-/// How much a query may still scan and return.
+/// How many timeline keys a query may still scan, and how many bytes it may still return.
 struct QueryBudget {
     keys: usize,
     bytes: usize,
@@ -206,13 +239,11 @@ struct QueryBudget {
 
 /// The entries found in one room.
 struct RoomEntries {
-    lines: Vec<Line>,
-    /// If entries were omitted, a lower bound of their keys.
-    cut_above: Option<Key>,
+    /// The entries, newest first.
+    entries: Vec<Line>,
+    /// If entries were left out for lack of bytes, the oldest of their keys.
+    oldest_omitted: Option<Key>,
 }
-
-/// How many keys are read at once when scanning for unread direct messages.
-const KEYS_STEP: usize = 256;
 
 /// Answers [`Query::Waiting`]: the entries from others that an account has not seen in these rooms.
 fn waiting<S: StoreReader>(
@@ -221,50 +252,54 @@ fn waiting<S: StoreReader>(
     rooms: &[(RoomId, Vector)],
     within: &Vector,
     limit: usize,
-    mut left: QueryBudget,
+    mut budget: QueryBudget,
 ) -> Result<Rows, S::Error> {
     let mut entries = Vec::new();
-    let mut cut = Vec::new();
+    let mut truncated_rooms = Vec::new();
     for (nth, (room, seen)) in rooms.iter().enumerate() {
         // The remaining rooms share equally what the earlier ones have left of the budget.
         let rooms_left = rooms.len() - nth;
         let share = QueryBudget {
-            keys: left.keys.div_ceil(rooms_left),
-            bytes: left.bytes.div_ceil(rooms_left),
+            keys: budget.keys.div_ceil(rooms_left),
+            bytes: budget.bytes.div_ceil(rooms_left),
         };
 
         let is_unseen = |key: Key| within.covers(key.event()) && !seen.covers(key.event());
-        let found = newest(store, *room, is_unseen, limit, share, &mut left)?;
-        entries.extend(found.lines.into_iter().filter(|entry| entry.event.actor != account));
-        if let Some(key) = found.cut_above {
-            cut.push((*room, key));
+        let found = newest_entries(store, *room, is_unseen, limit, share, &mut budget)?;
+        entries.extend(found.entries.into_iter().filter(|entry| entry.event.actor != account));
+        if let Some(key) = found.oldest_omitted {
+            truncated_rooms.push((*room, key));
         }
     }
 
     entries.sort_by_key(Line::key);
-    Ok(Rows::Waiting(entries, cut))
+    Ok(Rows::Waiting(entries, truncated_rooms))
 }
 
-/// The newest entries of a room that `fits` accepts, up to `limit` and the room's share of bytes.
-/// One entry may exceed that share if the total budget allows. The scan stops at the room's share
-/// of keys. The first page of the room's history shows the rest.
-fn newest<S: StoreReader>(
+/// Reads up to `limit` of a room's newest entries that `fits` accepts, in their current state.
+///
+/// It stops at the room's `share` of keys and bytes, and subtracts what it uses from the whole
+/// query's `budget`. The last entry may exceed the share of bytes. The client finds the entries
+/// that are left out when it reads the room's history.
+fn newest_entries<S: StoreReader>(
     store: &S,
     room: RoomId,
     fits: impl Fn(Key) -> bool,
     limit: usize,
     share: QueryBudget,
-    left: &mut QueryBudget,
+    budget: &mut QueryBudget,
 ) -> Result<RoomEntries, S::Error> {
-    let mut found = RoomEntries { lines: Vec::new(), cut_above: None };
+    let mut found = RoomEntries { entries: Vec::new(), oldest_omitted: None };
+
+    // First collect the keys, newest first.
     let mut fitting = Vec::new();
     let mut below = Key::MAX;
     let mut keys_left = share.keys;
     while fitting.len() < limit && keys_left > 0 {
-        let step = KEYS_STEP.min(keys_left);
+        let step = WAITING_STEP.min(keys_left);
         let keys = Timeline::whole(room).before(store, below, step)?;
         keys_left -= keys.len().min(keys_left);
-        left.keys -= keys.len().min(left.keys);
+        budget.keys -= keys.len().min(budget.keys);
         let is_last_step = keys.len() < step;
         below = keys.last().copied().unwrap_or(below);
         fitting.extend(keys.into_iter().filter(|key| fits(*key)));
@@ -272,20 +307,21 @@ fn newest<S: StoreReader>(
             break;
         }
     }
-
     fitting.truncate(limit);
+
+    // Then read their entries, until the bytes run out.
     let mut bytes = 0;
     let mut annotations = AnnotationReader::new(store);
     for key in &fitting {
-        if left.bytes == 0 || bytes >= share.bytes {
-            found.cut_above = fitting.last().copied();
+        if budget.bytes == 0 || bytes >= share.bytes {
+            found.oldest_omitted = fitting.last().copied();
             break;
         }
         if let Some(entry) = entry_at(store, *key)? {
             let entry = annotations.current(entry)?;
             bytes += entry.event.cost();
-            left.bytes = left.bytes.saturating_sub(entry.event.cost());
-            found.lines.push(entry);
+            budget.bytes = budget.bytes.saturating_sub(entry.event.cost());
+            found.entries.push(entry);
         }
     }
     Ok(found)
@@ -300,7 +336,8 @@ fn since<S: StoreReader>(
     scan_max: usize,
     bytes_max: usize,
 ) -> Result<Rows, S::Error> {
-    if within.ahead_of(cursor) > scan_max as u64 {
+    let missed_count = within.ahead_of(cursor);
+    if missed_count > scan_max as u64 {
         return too_far(store, cursor, within);
     }
 
@@ -309,39 +346,42 @@ fn since<S: StoreReader>(
         cutoffs.insert(*room, cutoff_ms(store, *room)?);
     }
 
-    let is_current =
+    // Only the client's rooms are in `cutoffs`, so this also rejects the events of other rooms.
+    let is_wanted =
         |event: &Event| cutoffs.get(&event.room).is_some_and(|ms| is_retained(event, *ms));
+
     let mut annotations = AnnotationReader::new(store);
-    let mut timeline_entries = Vec::new();
+    let mut missed = Vec::new();
     let mut bytes = 0;
     for (log, upto) in within.iter() {
-        // The cursor comes from a client and is untrusted.
+        // The cursor comes from a client, so its numbers may be large enough to overflow.
         let mut from = cursor.upto(log).saturating_add(1);
         while from <= upto {
-            let entries = store.events(log, from, upto, SCAN_BYTES)?;
-            let Some(last) = entries.last() else { break };
+            let log_entries = store.events(log, from, upto, SCAN_BYTES)?;
+            let Some(last) = log_entries.last() else { break };
             from = last.event.seq.saturating_add(1);
 
-            for entry in entries.into_iter().filter(|entry| is_current(&entry.event)) {
-                let timeline_entry = Line { origin: log.origin, event: entry.event };
-                if bug!(CursorAsPosition) && is_below(store, cursor, &timeline_entry)? {
+            for log_entry in log_entries.into_iter().filter(|entry| is_wanted(&entry.event)) {
+                let stored = Line { origin: log.origin, event: log_entry.event };
+                if bug!(CursorAsPosition) && sorts_before_cursor(store, cursor, &stored)? {
                     continue;
                 }
-                if is_delivered_as_alias(store, cursor, within, &timeline_entry)? {
+                if is_delivered_as_alias(store, cursor, within, &stored)? {
                     continue;
                 }
 
-                // The client gets the updates that an annotation causes, but not the annotation.
-                let mut events = timeline_entry.event.updates(timeline_entry.key());
-                events.retain(|update| is_current(update) && !bug!(ReplaySkipsUpdates));
-                if timeline_entry.event.annotation().is_none() {
-                    events.push(timeline_entry.event);
+                // The client gets the updates that an annotation or a reply causes. It also gets
+                // the event itself, unless that is an annotation.
+                let mut events = stored.event.updates(stored.key());
+                events.retain(|update| is_wanted(update) && !bug!(ReplaySkipsUpdates));
+                if stored.event.annotation().is_none() {
+                    events.push(stored.event);
                 }
 
                 for event in events {
-                    let timeline_entry = annotations.current(Line { origin: log.origin, event })?;
-                    bytes += timeline_entry.event.cost();
-                    timeline_entries.push(timeline_entry);
+                    let current = annotations.current(Line { origin: log.origin, event })?;
+                    bytes += current.event.cost();
+                    missed.push(current);
                 }
             }
 
@@ -350,34 +390,35 @@ fn since<S: StoreReader>(
             }
         }
     }
-    timeline_entries.sort_by_key(Line::key);
-    Ok(Rows::Since(timeline_entries))
+    missed.sort_by_key(Line::key);
+    Ok(Rows::Since(missed))
 }
 
-/// The answer for a client that is too far behind. It has a key below which nothing is missing.
+/// The answer for a client that is too far behind. It has the key of the oldest event that the
+/// client has missed.
 fn too_far<S: StoreReader>(store: &S, cursor: &Vector, within: &Vector) -> Result<Rows, S::Error> {
-    // Timestamps increase within a log, so its first missing event bounds all the others.
-    let mut least = Key::MAX;
+    // Timestamps increase within a log, so each log's first missed event is its oldest.
+    let mut oldest_missed = Key::MAX;
     for (log, upto) in within.iter() {
         let next = cursor.upto(log).saturating_add(1);
         if next <= upto
-            && let Some(entry) = store.events(log, next, next, 1)?.first()
+            && let Some(entry) = read_event(store, log, next)?
         {
-            least = least.min(entry.event.key(log.origin));
+            oldest_missed = oldest_missed.min(entry.event.key(log.origin));
         }
     }
-    Ok(Rows::TooFar(least))
+    Ok(Rows::TooFar(oldest_missed))
 }
 
-/// Whether an entry sorts before some event of a cursor.
-fn is_below<S: StoreReader>(
+/// Whether an entry sorts before the cursor's last event of some log. Only a seeded bug uses this.
+fn sorts_before_cursor<S: StoreReader>(
     store: &S,
     cursor: &Vector,
-    timeline_entry: &Line,
+    entry: &Line,
 ) -> Result<bool, S::Error> {
     for (log, upto) in cursor.iter() {
-        let newest = store.events(log, upto, upto, 1)?;
-        if newest.iter().any(|entry| timeline_entry.key() < entry.event.key(log.origin)) {
+        let last_seen = read_event(store, log, upto)?;
+        if last_seen.is_some_and(|last_seen| entry.key() < last_seen.event.key(log.origin)) {
             return Ok(true);
         }
     }
@@ -394,8 +435,8 @@ fn is_delivered_as_alias<S: StoreReader>(
 ) -> Result<bool, S::Error> {
     let Some(identity) = entry.identity() else { return Ok(false) };
     let key = entry.key();
-    let was_delivered = |other: &Key| {
+    let is_delivered = |other: &Key| {
         cursor.covers(other.event()) || (*other < key && within.covers(other.event()))
     };
-    Ok(store.keys(&identity)?.iter().filter(|other| **other != key).any(was_delivered))
+    Ok(store.keys(&identity)?.iter().filter(|other| **other != key).any(is_delivered))
 }

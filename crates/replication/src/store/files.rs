@@ -1,7 +1,9 @@
-//! What the store knows of files. Their bytes are outside the database.
+//! What the database knows about the files that are attached to messages. The files' bytes are
+//! stored outside the database.
 //!
-//! Every message in a timeline that has a file also has a row with its size, from which a server
-//! knows at startup which files it should hold and what each account uses.
+//! Each message that is in a timeline and has a file also has a [`FileRow`]. From these rows, a
+//! server learns at startup which files it should hold, and how much storage each account uses.
+//! [`look_up`] tells whether one message's file is still needed.
 
 use chatty_protocol::types::event::Identity;
 use chatty_protocol::types::file::Attachment;
@@ -12,22 +14,23 @@ use super::annotations::AnnotationReader;
 use super::register::{Register, RegisterKey};
 use super::{StoreReader, is_before_cutoff};
 
-/// The row of a file.
+/// What is stored about a message's file, under the message's identity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 pub struct FileRow {
     /// The bytes that count towards storage limits.
     pub bytes: u64,
-    /// Its message's event.
+    /// The event of the file's message.
     pub event: EventId,
 }
 
 /// What a disk says about a message's file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileLookup {
-    /// The message, as it was sent, and its file.
+    /// The message exists and has a file. These are the message, as it was sent, and the file's
+    /// description.
     Live(Line, Box<Attachment>),
-    /// This event deleted the message or made it expire. The bytes must be kept until that event is
-    /// replicated, since the message returns if the event is lost.
+    /// The given event deleted the message or made it expire. The file's bytes must be kept until
+    /// that event is replicated, since the message returns if the event is lost.
     Deleted(EventId),
     /// The message has no file, or has not arrived. That is never a reason to delete bytes.
     Unknown,
@@ -42,13 +45,15 @@ pub fn look_up<S: StoreReader>(store: &S, message: &Identity) -> Result<FileLook
     if let Some(key) = annotations.deletion(message)? {
         return Ok(FileLookup::Deleted(key.event()));
     }
+
+    // `Floor` is the room's retention cutoff, with the key of the event that set it.
     if let Some(Register::Floor { ms, key }) = store.register(&RegisterKey::Floor(message.room))?
         && is_before_cutoff(message.mid, ms)
     {
         return Ok(FileLookup::Deleted(key.event()));
     }
 
-    let entry = annotations.find(message)?;
-    let file = entry.as_ref().and_then(|entry| entry.event.details().file);
-    Ok(entry.zip(file).map_or(FileLookup::Unknown, |(entry, file)| FileLookup::Live(entry, file)))
+    let Some(entry) = annotations.find(message)? else { return Ok(FileLookup::Unknown) };
+    let Some(file) = entry.event.details().file else { return Ok(FileLookup::Unknown) };
+    Ok(FileLookup::Live(entry, file))
 }

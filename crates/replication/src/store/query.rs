@@ -1,4 +1,11 @@
-//! Disk queries and their results.
+//! The reads that a server can request from its disk, and their results.
+//!
+//! The event loop never waits for the disk. It sends a [`Query`] to a reader thread, and later gets
+//! [`Rows`] back. `execute_query.rs` computes the results.
+//!
+//! Many queries have a version vector `within`, and return only the events that it covers. The
+//! caller passes the events that it knows to be *durable*, which means synced to this disk, or a
+//! part of them.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,7 +23,7 @@ use super::scheduled::{FoundPlans, PlanQuery};
 use super::search::{Found, SearchQuery};
 use super::{Entry, RetentionCount, Selection, scrub};
 
-/// A disk query. `within` limits the result to what the caller knows to be durable.
+/// A request to read from the disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Query {
     /// A range of a log.
@@ -30,14 +37,14 @@ pub enum Query {
         /// Stop after this many bytes.
         bytes_max: usize,
     },
-    /// Counts what a retention would erase.
+    /// An estimate of how many messages a stricter retention policy would erase.
     Expiring {
-        /// The rooms, each with the number of its messages above the limit.
+        /// The rooms, each with how many more messages it has than the policy retains.
         rooms: Vec<(RoomId, u64)>,
-        /// Messages from before this Unix millisecond expire too.
+        /// Messages from before this Unix millisecond expire too. 0 means no age limit.
         before_ms: u64,
     },
-    /// A page of a timeline.
+    /// A page of a room's messages, including the replies in its threads.
     Page {
         /// The room.
         room: RoomId,
@@ -45,33 +52,33 @@ pub enum Query {
         before: Key,
         /// The maximum number of entries.
         limit: usize,
-        /// Only events covered by this.
+        /// The events that may be returned.
         within: Arc<Vector>,
     },
     /// Everything in some rooms after a cursor, for a reconnecting client.
     Since {
-        /// What the client has.
+        /// The events that the client has already seen.
         cursor: Vector,
-        /// The durable events.
+        /// The events that may be returned.
         within: Arc<Vector>,
-        /// Its rooms and direct messages.
+        /// The client's rooms and direct conversations.
         rooms: BTreeSet<RoomId>,
-        /// Give up after scanning this many events.
+        /// Give up if the cursor is behind by more than this many events, in any rooms.
         scan_max: usize,
         /// Give up after finding this many bytes (by
         /// [`Event::cost`](chatty_protocol::types::event::Event::cost)).
         bytes_max: usize,
     },
-    /// These messages, if they are still retained. The result is a page, in which a deleted message
-    /// is an entry without an identity.
+    /// These messages in their current state, except those that have expired. The result is a
+    /// [`Rows::Page`]. A deleted message appears there as the update that reports its deletion.
     Lines(Vec<Identity>),
-    /// Some of a room's messages. The result is a page.
+    /// Some of a room's messages. The result is a [`Rows::Page`].
     Select {
         /// The room.
         room: RoomId,
         /// Which messages.
         selection: Selection,
-        /// The durable events.
+        /// The events that may be returned.
         within: Arc<Vector>,
     },
     /// Like [`Self::Select`], for several rooms that form one timeline.
@@ -82,58 +89,63 @@ pub enum Query {
         earlier: Vec<RoomId>,
         /// Which messages.
         selection: Selection,
-        /// The durable events.
+        /// The events that may be returned.
         within: Arc<Vector>,
     },
-    /// A user's Activity.
+    /// A user's Activity: their mentions, followed threads and saved messages.
     Activity(Arc<ActivityQuery>),
     /// Reminders and scheduled messages.
     Plans(PlanQuery),
-    /// Like [`Self::Lines`], for a poll with the names of more voters.
+    /// Like [`Self::Lines`] for one message with a poll, but more of the voters are listed by name.
     Voters(Identity),
     /// A page of the audit log.
     Audit(Box<AuditQuery>),
-    /// The newest urgent messages and open alerts of all conversations, in their current state. The result is a page.
+    /// The newest urgent messages and open alerts of all conversations, in their current state. An
+    /// alert is open while it fires and nobody has acknowledged it. The result is a [`Rows::Page`],
+    /// whose boolean says whether open alerts were left out.
     Urgent {
-        /// Only those from this Unix millisecond on.
+        /// Only messages from this Unix millisecond on.
         since_ms: u64,
-        /// The durable events.
+        /// The events that may be returned.
         within: Arc<Vector>,
     },
     /// The messages that match a search.
     Search(Arc<SearchQuery>),
-    /// Direct messages that an account has not seen.
+    /// The newest messages that an account has not seen in some conversations, such as the direct
+    /// messages that arrived while it was offline.
     Waiting {
         /// The recipient. Their own messages are excluded.
         account: AccountId,
-        /// The account's direct conversations, and what it has seen of each.
+        /// The conversations, each with the events that the account has seen of it.
         rooms: Vec<(RoomId, Vector)>,
-        /// Only events covered by this.
+        /// The events that may be returned.
         within: Arc<Vector>,
         /// The maximum number of entries per room. The newest are preferred.
         limit: usize,
-        /// The maximum total size (by [`Event::cost`](chatty_protocol::types::event::Event::cost)), shared
-        /// equally among the rooms.
+        /// The maximum total size (by [`Event::cost`](chatty_protocol::types::event::Event::cost)),
+        /// shared equally among the rooms.
         bytes_max: usize,
         /// The maximum number of timeline keys to scan, across all rooms.
         scan_max: usize,
     },
-    /// A message as it was sent or a change, by its identity.
+    /// One message or change, by its identity. A message is returned as it was sent, without its
+    /// edits. For a deleted message, the result is the update that reports its deletion.
     Message(Identity),
-    /// One step of counting a room's newest messages.
+    /// One step of finding the retention cutoff for a room that retains a certain number of
+    /// messages.
     Count {
         /// The room.
         room: RoomId,
         /// The progress so far.
         count: RetentionCount,
     },
-    /// One step of a scrub.
+    /// One step of a scrub, which checks the whole disk for damage.
     Scrub {
         /// Where to resume.
         at: scrub::ScrubPosition,
-        /// What is durable.
+        /// The durable events.
         within: Arc<Vector>,
-        /// The rooms with messages, ascending.
+        /// The rooms that have messages, in ascending order.
         rooms: Arc<[RoomId]>,
     },
 }
@@ -143,14 +155,16 @@ pub enum Query {
 pub enum Rows {
     /// The result of [`Query::Events`].
     Events(Vec<Entry>),
-    /// The result of [`Query::Page`], oldest first, and whether there may be older entries.
+    /// The result of [`Query::Page`]: the entries, oldest first, and whether there may be more.
+    /// Other queries for messages have this result too.
     Page(Vec<Line>, bool),
     /// The result of [`Query::Since`], in key order.
     Since(Vec<Line>),
-    /// The result of [`Query::Since`] if too much was missed. Nothing before this key is missing.
+    /// The result of [`Query::Since`] if the client has missed too much. It has missed nothing
+    /// before this key.
     TooFar(Key),
-    /// The result of [`Query::Waiting`] in key order, and the rooms with omitted entries, each with
-    /// a lower bound of their keys.
+    /// The result of [`Query::Waiting`]: the entries in key order, and the rooms whose entries did
+    /// not all fit into `bytes_max`. Each such room comes with the oldest key that was left out.
     Waiting(Vec<Line>, Vec<(RoomId, Key)>),
     /// The result of [`Query::Message`].
     Message(Option<Line>),
@@ -170,6 +184,6 @@ pub enum Rows {
     Searched(Found),
     /// The result of [`Query::Search`] if too many searches are waiting.
     Busy,
-    /// The read failed. Carries a description of the damage.
+    /// The read failed. The text describes the error.
     Failed(String),
 }

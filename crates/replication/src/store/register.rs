@@ -1,15 +1,19 @@
-//! Replicated state other than messages. A *register* is one value, such as a room's topic, that
-//! events write and every server merges in the same way.
+//! Registers: the replicated state other than messages, and how concurrent writes to it are merged.
 //!
-//! An event is authorized once, by the server that accepts it. Replicas never check it again and
-//! only apply [`Register::merge`]. That is commutative, associative and idempotent, so any order of
-//! arrival and any repetition give the same result (a state-based CRDT: Shapiro et al., 2011).
-//! Last-writer-wins registers keep the largest [`Key`], a room's founder is the smallest, and read
-//! markers are joined vectors.
+//! A *register* is one value, such as a room's topic. A [`RegisterKey`] says which register is
+//! meant, and a [`Register`] is its value. [`write_of`] finds the register that an event writes.
+//! The "key" inside a value is something else: it is the [`Key`] of the event that wrote the value,
+//! by which writes are ordered in time.
 //!
-//! Registers are stored by number, and none may be added: older programs would treat it as damage,
-//! and disks that already have the events would lack it. Features store their data in
-//! [`Register::Feature`].
+//! An event is authorized once, by the server that accepts it. Other servers never check it again
+//! and only apply [`Register::merge`]. That is commutative, associative and idempotent, so any
+//! order of arrival and any repetition give the same result (a state-based CRDT: Shapiro et al.,
+//! 2011). In most registers the last write wins. For a room's creation the first wins, and read
+//! markers are combined.
+//!
+//! Each kind of register is stored by its number, and no kind may be added. Older programs would
+//! treat it as damage, and disks that already have its events would lack it. New features store
+//! their data in [`Register::Feature`] instead.
 
 use std::ops::RangeInclusive;
 
@@ -26,19 +30,20 @@ use chatty_protocol::types::vector::Vector;
 use serde::{Deserialize, Serialize};
 
 /// Defines [`RegisterKey`] and [`Register`], from entries of the form
-/// `number Name(parts of the key) { fields of the value }`.
+/// `number Name(parts of the register's key) { fields of the value }`. Each entry becomes a variant
+/// of both enums. `number` is the index with which those variants are stored on disk.
 macro_rules! registers {
-    ($($(#[$doc:meta])* $number:literal $name:ident($($of:ty),*) { $($(#[$fdoc:meta])* $field:ident: $type:ty),* $(,)? })*) => {
+    ($($(#[$doc:meta])* $number:literal $name:ident($($key_part:ty),*) { $($(#[$field_doc:meta])* $field:ident: $type:ty),* $(,)? })*) => {
         /// Identifies a register.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         pub enum RegisterKey {
-            $($(#[$doc])* $name($($of),*),)*
+            $($(#[$doc])* $name($($key_part),*),)*
         }
 
         /// A register's value.
         #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
         pub enum Register {
-            $($(#[$doc])* $name { $($(#[$fdoc])* $field: $type,)* },)*
+            $($(#[$doc])* $name { $($(#[$field_doc])* $field: $type,)* },)*
         }
 
         impl Register {
@@ -48,7 +53,8 @@ macro_rules! registers {
             }
         }
 
-        // A variant is serialized as its index.
+        // A variant is serialized as its index. So check at compile time that each entry's index is
+        // its number, and that `Feature` is the last entry.
         const _: () = {
             enum Index { $($name,)* }
             $(assert!(Index::$name as usize == $number, "a register keeps its number");)*
@@ -98,28 +104,28 @@ registers! {
         /// The requested name.
         nick: String,
     }
-    /// What an account has read in a room. Merged as the least upper bound.
+    /// An account's read marker in a room. A merge covers everything that either write covers.
     5 Mark(RoomId, AccountId) {
-        /// What was read.
+        /// The events that the account has read.
         seen: Vector,
     }
     /// The two parties of a direct conversation. They never change, since the room's id is derived
     /// from them.
     6 Direct(RoomId) {
-        /// The lesser account.
+        /// The account with the smaller ID.
         low: AccountId,
-        /// The greater account.
+        /// The account with the larger ID.
         high: AccountId,
     }
     /// The server that owns a log. Written once, by the log's first event.
     7 Log(Log) {
-        /// The disk.
+        /// The ID of the server's disk.
         server: ServerId,
         /// The server's name.
         slot: ServerName,
-        /// Its certificate's generation.
+        /// The generation of the server's certificate.
         generation: Generation,
-        /// The previous run.
+        /// The server's previous run, if any, and how many events of that run its disk held.
         prev: Option<(Origin, u64)>,
     }
     /// A room's retention policy. The largest key wins.
@@ -136,8 +142,9 @@ registers! {
         /// The smallest key of an event that set this cutoff.
         key: Key,
     }
-    /// A feature's value, identified by feature number, room and subject. The value specifies
-    /// whether the largest or the smallest key wins.
+    /// A feature's value, identified by feature number, room and subject. The feature chooses what
+    /// the subject is, such as the ID of a banned account. The value says whether the largest or
+    /// the smallest key wins.
     10 Feature(u16, RoomId, u128) {
         /// The key of the write.
         key: Key,
@@ -171,10 +178,13 @@ pub enum Membership {
 #[derive(Clone, Copy, Debug)]
 #[doc(hidden)]
 pub struct FeatureKey {
+    /// The feature's number.
     #[doc(hidden)]
     pub feature: u16,
+    /// The room that the register belongs to.
     #[doc(hidden)]
     pub room: RoomId,
+    /// The register's subject, such as the ID of a banned account.
     #[doc(hidden)]
     pub about: u128,
 }
@@ -187,7 +197,7 @@ impl FeatureKey {
 }
 
 impl RegisterKey {
-    /// The range of a feature's registers in a room.
+    /// The range of the keys of all registers that a feature has in a room.
     #[doc(hidden)]
     pub const fn all_of(feature: u16, room: RoomId) -> RangeInclusive<Self> {
         Self::Feature(feature, room, 0)..=Self::Feature(feature, room, u128::MAX)
@@ -195,8 +205,8 @@ impl RegisterKey {
 }
 
 impl Register {
-    /// The event that determines the value and that another write may supersede. `None` for
-    /// registers that are joined or written once.
+    /// The key of the event that wrote the current value, which another write may supersede. `None`
+    /// for a read marker, which combines many writes, and for the registers that never change.
     pub const fn winner(&self) -> Option<Key> {
         match self {
             Self::Room { key, .. }
@@ -211,29 +221,29 @@ impl Register {
         }
     }
 
-    /// Merges another value of the same register and returns whether this one changed.
+    /// Merges `other`, a value of the same register, into `self`. Returns whether `self` changed.
     pub fn merge(&mut self, other: &Self) -> bool {
-        let wins = match (&mut *self, other) {
-            (Self::Mark { seen }, Self::Mark { seen: more }) => {
-                let is_changed = !seen.covers_all(more);
-                seen.join(more);
+        let other_wins = match (&mut *self, other) {
+            (Self::Mark { seen }, Self::Mark { seen: new_seen }) => {
+                let is_changed = !seen.covers_all(new_seen);
+                seen.join(new_seen);
                 return is_changed;
             }
-            (Self::Room { key, .. }, Self::Room { key: new, .. }) => new < key,
-            (Self::Topic { key, .. }, Self::Topic { key: new, .. })
-            | (Self::Member { key, .. }, Self::Member { key: new, .. })
-            | (Self::Role { key, .. }, Self::Role { key: new, .. })
-            | (Self::Nick { key, .. }, Self::Nick { key: new, .. })
-            | (Self::Keep { key, .. }, Self::Keep { key: new, .. }) => new > key,
+            (Self::Room { key, .. }, Self::Room { key: new_key, .. }) => new_key < key,
+            (Self::Topic { key, .. }, Self::Topic { key: new_key, .. })
+            | (Self::Member { key, .. }, Self::Member { key: new_key, .. })
+            | (Self::Role { key, .. }, Self::Role { key: new_key, .. })
+            | (Self::Nick { key, .. }, Self::Nick { key: new_key, .. })
+            | (Self::Keep { key, .. }, Self::Keep { key: new_key, .. }) => new_key > key,
             (Self::Floor { ms, key }, Self::Floor { ms: new_ms, key: new_key }) => {
                 new_ms > ms || (new_ms == ms && new_key < key)
             }
             (
                 Self::Feature { key, merge, .. },
-                Self::Feature { key: new, merge: new_merge, .. },
+                Self::Feature { key: new_key, merge: new_merge, .. },
             ) => match (merge, new_merge) {
-                (Merge::Last, Merge::Last) => new > key,
-                (Merge::First, Merge::First) => new < key,
+                (Merge::Last, Merge::Last) => new_key > key,
+                (Merge::First, Merge::First) => new_key < key,
                 // A feature always uses the same merge rule. If it does not, first-writer-wins
                 // takes precedence.
                 (Merge::Last, Merge::First) => true,
@@ -243,16 +253,18 @@ impl Register {
             _ => false,
         };
 
-        if wins {
+        if other_wins {
             *self = other.clone();
         }
-        wins
+        other_wins
     }
 }
 
-/// The register that an event writes, and the value. `None` for messages and unknown kinds.
+/// The register that an event of `log` writes, and the value. `None` if it writes none, like a
+/// message in a room or an event of an unknown kind. A direct message writes the parties of its
+/// conversation.
 pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
-    // Most events are messages, whose decoding would copy the text.
+    // Most events are messages. Return early for those, because decoding one would copy its text.
     if event.kind == Msg::KIND {
         return None;
     }
@@ -312,13 +324,16 @@ fn write_of_change(key: Key, event: &Event) -> Option<(RegisterKey, Register)> {
         return None;
     }
     if feature == ANNOTATION {
-        // In a direct conversation, an annotation also tells who the parties are.
+        // In a direct conversation, an annotation also tells who the parties are. Elsewhere it has
+        // no `peer`, and writes no register.
         let (_, _, annotation) = event.annotation()?;
         return Some(write_of_direct(event.room, event.actor, annotation.peer?));
     }
 
     let Change { feature, about, merge, value, .. } = event.change()?;
-    // An image stays in its event, and the register holds only its header.
+
+    // Registers stay in memory. So if the value is an image, the register holds only its header,
+    // and the image stays in its event.
     let header = ImageChange::decode(feature, &value).map(|image| image.header.to_vec());
     let value = header.unwrap_or(value);
     let register = Register::Feature { key, merge, value, by: event.actor };
@@ -336,7 +351,8 @@ mod tests {
     use chatty_protocol::types::time::Hlc;
     use proptest::prelude::*;
 
-    fn key() -> impl Strategy<Value = Key> {
+    /// Event keys from a small range, so that equal timestamps and origins are common.
+    fn any_key() -> impl Strategy<Value = Key> {
         (0u64..4, 0u128..3, 1u64..4).prop_map(|(hlc, origin, seq)| Key {
             hlc: Hlc::from_bits(hlc),
             origin: Origin::new(origin),
@@ -344,8 +360,8 @@ mod tests {
         })
     }
 
-    /// One key of each register, in the order of their numbers on disk.
-    fn keys() -> [RegisterKey; 11] {
+    /// One key of each kind of register, in the order of their numbers on disk.
+    fn key_of_each_kind() -> [RegisterKey; 11] {
         let room = RoomId::new(1);
         let account = AccountId::new(2);
         let log = Log::of(Origin::new(3));
@@ -364,8 +380,8 @@ mod tests {
         ]
     }
 
-    /// One value of each register, in the same order.
-    fn values_of_each() -> [Register; 11] {
+    /// One value of each kind of register, in the same order.
+    fn value_of_each_kind() -> [Register; 11] {
         let account = AccountId::new(2);
         let key = Key { hlc: Hlc::default(), origin: Origin::new(3), seq: 1 };
         let server_name = chatty_protocol::types::id::ServerName::new("s1").unwrap();
@@ -387,24 +403,30 @@ mod tests {
 
     #[test]
     fn every_register_keeps_its_number_on_disks() {
-        let first = |bytes: Vec<u8>| usize::from(bytes[0]);
-        let of_keys = keys().map(|key| first(postcard::to_allocvec(&key).unwrap()));
-        let of_values = values_of_each().map(|value| first(postcard::to_allocvec(&value).unwrap()));
+        // A variant's number is the first byte of its encoding.
+        let first_byte = |bytes: Vec<u8>| usize::from(bytes[0]);
+        let key_numbers =
+            key_of_each_kind().map(|key| first_byte(postcard::to_allocvec(&key).unwrap()));
+        let value_numbers =
+            value_of_each_kind().map(|value| first_byte(postcard::to_allocvec(&value).unwrap()));
         let numbers: [usize; 11] = std::array::from_fn(|nth| nth);
-        assert_eq!((of_keys, of_values), (numbers, numbers));
-        let merges = [Merge::Last, Merge::First].map(|m| first(postcard::to_allocvec(&m).unwrap()));
+        assert_eq!((key_numbers, value_numbers), (numbers, numbers));
+        let merges = [Merge::Last, Merge::First]
+            .map(|merge| first_byte(postcard::to_allocvec(&merge).unwrap()));
         assert_eq!(merges, [0, 1]);
     }
 
     #[test]
     fn value_matches_only_keys_of_its_kind() {
-        let values = values_of_each();
-        for (nth, key) in keys().iter().enumerate() {
-            let of: Vec<usize> = (0..values.len()).filter(|n| values[*n].is_of(key)).collect();
-            assert_eq!(of, [nth], "{key:?}");
+        let values = value_of_each_kind();
+        for (nth, key) in key_of_each_kind().iter().enumerate() {
+            let matching: Vec<usize> =
+                (0..values.len()).filter(|n| values[*n].is_of(key)).collect();
+            assert_eq!(matching, [nth], "{key:?}");
         }
     }
 
+    /// Returns a function that makes a feature's value from a key. `merge` picks its merge rule.
     fn feature(merge: fn(Key) -> Merge) -> impl Fn(Key) -> Register {
         move |key| Register::Feature {
             key,
@@ -414,7 +436,7 @@ mod tests {
         }
     }
 
-    /// Values of one register: the same key always carries the same content, as in real logs.
+    /// Several writes of one register. The same key always has the same content, as in real logs.
     fn values() -> impl Strategy<Value = Vec<Register>> {
         let topic = |key: Key| Register::Topic { key, text: key.to_string() };
         let room = |key: Key| Register::Room {
@@ -430,7 +452,7 @@ mod tests {
         let mark = |key: Key| Register::Mark {
             seen: [(Log::of(key.origin), key.seq)].into_iter().collect(),
         };
-        let make: Vec<Box<dyn Fn(Key) -> Register>> = vec![
+        let makers: Vec<Box<dyn Fn(Key) -> Register>> = vec![
             Box::new(topic),
             Box::new(room),
             Box::new(member),
@@ -441,17 +463,18 @@ mod tests {
             // As if the servers disagreed about the merge rule.
             Box::new(feature(|key| if key.seq == 1 { Merge::First } else { Merge::Last })),
         ];
-        (0..make.len(), prop::collection::vec(key(), 1..6))
-            .prop_map(move |(which, keys)| keys.into_iter().map(|k| make[which](k)).collect())
+        (0..makers.len(), prop::collection::vec(any_key(), 1..6))
+            .prop_map(move |(which, keys)| keys.into_iter().map(|key| makers[which](key)).collect())
     }
 
-    fn fold<'a>(values: impl IntoIterator<Item = &'a Register>) -> Option<Register> {
+    /// Merges the values in their order. Returns `None` if there are none.
+    fn merge_all<'a>(values: impl IntoIterator<Item = &'a Register>) -> Option<Register> {
         let mut values = values.into_iter();
-        let mut sum = values.next()?.clone();
+        let mut merged = values.next()?.clone();
         values.for_each(|value| {
-            sum.merge(value);
+            merged.merge(value);
         });
-        Some(sum)
+        Some(merged)
     }
 
     #[test]
@@ -485,9 +508,9 @@ mod tests {
             write_of(Log::of(Origin::new(1)), &event).unwrap()
         };
         for (merge, winner) in [(Merge::Last, 6), (Merge::First, 5)] {
-            let (name, mut one) = write(5, merge);
+            let (register, mut one) = write(5, merge);
             let (_, two) = write(6, merge);
-            assert_eq!(name, RegisterKey::Feature(7, RoomId::new(1), 8));
+            assert_eq!(register, RegisterKey::Feature(7, RoomId::new(1), 8));
             one.merge(&two);
             assert_eq!(one, write(winner, merge).1);
             let key = Key { hlc: Hlc::from_bits(winner), origin: Origin::new(1), seq: winner };
@@ -512,17 +535,22 @@ mod tests {
             // a server name.
             body: vec![0; 100],
         };
+
+        // Byte 3 of a change is its merge rule. Only the two released rules may be valid.
         let merges = [0, 1, 2].map(|merge| {
             event.body[3] = merge;
             event.change().is_some()
         });
         event.body[3] = 0;
-        let says_something = |kind: &u16| {
+
+        // No kind after `Change` may be a message or write a register.
+        let has_effect = |kind: &u16| {
             event.kind = *kind;
             event.identity().is_some() || write_of(log, &event).is_some()
         };
-        let kinds: Vec<u16> = (2..=u16::MAX).filter(says_something).collect();
-        let reason = "make what is new a `Change` that merges as others do: see `types/event.rs`";
+        let kinds: Vec<u16> = (2..=u16::MAX).filter(has_effect).collect();
+        let reason =
+            "store new data in a `Change` with an existing merge rule: see `types/event.rs`";
         assert_eq!(merges, [true, true, false], "{reason}");
         assert_eq!(kinds, (2..=Change::KIND).collect::<Vec<_>>(), "{reason}");
     }
@@ -535,15 +563,15 @@ mod tests {
             for i in (1..shuffled.len()).rev() {
                 shuffled.swap(i, rng.below(i as u64 + 1) as usize);
             }
-            prop_assert_eq!(fold(&values), fold(&shuffled));
+            prop_assert_eq!(merge_all(&values), merge_all(&shuffled));
         }
 
         #[test]
         fn merge_reports_whether_it_changed(values in values()) {
-            let mut sum = values[0].clone();
+            let mut merged = values[0].clone();
             for value in &values[1..] {
-                let before = sum.clone();
-                prop_assert_eq!(sum.merge(value), sum != before);
+                let before = merged.clone();
+                prop_assert_eq!(merged.merge(value), merged != before);
             }
         }
     }
