@@ -1,12 +1,17 @@
-//! Count-based retention: finds a room's newest messages by id.
+//! Finds the retention cutoff for a room that retains only a certain number of messages.
 //!
-//! Retention cutoffs apply to message ids, while timelines are ordered by timestamp. A message that
-//! waited for a server has a timestamp later than its id, so the last timeline entries need not be
-//! the last ones sent. Ids are therefore scanned one by one until no earlier entry can be newer
-//! than those retained.
+//! A message has two times. Its ID contains the time at which the client made it, the *ID time*.
+//! Its timestamp says when a server accepted it, which is much later if the client was offline.
+//! Messages expire by ID time, but a timeline is ordered by timestamp. So the last entries of a
+//! timeline need not be the messages to retain.
 //!
-//! An id from an idempotency key is [backdated](Mid::KEYED_PERIOD_MS). Its message counts by its
-//! timestamp, and while it is retained the cutoff stays before its id.
+//! A count therefore scans the timeline backwards, and collects the newest ID times. It ends when
+//! the timestamps are so old that no further message can have an ID time that is retained. The scan
+//! runs in steps, each of which is a query that takes a [`RetentionCount`] and returns it updated.
+//!
+//! An ID that is derived from an idempotency key is *backdated*: its time is rounded down to the
+//! start of a period of [`Mid::KEYED_PERIOD_MS`]. Such a message is counted at its timestamp
+//! instead. If it is retained, the cutoff must still be before its ID time.
 
 use std::collections::BTreeMap;
 
@@ -26,16 +31,18 @@ const STEP_KEYS: usize = 1024;
 pub struct RetentionCount {
     /// How many messages to retain. At least 1.
     pub keep: u64,
-    /// How far an id may be ahead of its message's timestamp, in milliseconds.
+    /// How far an ID time may be ahead of its message's timestamp, in milliseconds.
     pub ahead_ms: u64,
-    /// The last key scanned.
+    /// The last key that was scanned. The scan continues before it.
     pub below: Key,
-    /// The number of messages for each of the newest id times, in Unix milliseconds. It covers
-    /// `keep` messages and all of the oldest millisecond.
+    /// The newest messages so far, as a map from a time in Unix milliseconds to the number of
+    /// messages that are counted at that time. It has as few of the newest times as add up to
+    /// `keep` messages or more.
     pub newest: BTreeMap<u64, u64>,
-    /// How many messages these are.
+    /// The total number of messages in `newest`.
     pub found: u64,
-    /// For each backdated id time, when its last message was sent.
+    /// A map from each backdated ID time to the time at which its newest message is counted. Both
+    /// are in Unix milliseconds.
     pub backdated: BTreeMap<u64, u64>,
     /// Whether the scan is complete.
     pub is_finished: bool,
@@ -44,37 +51,53 @@ pub struct RetentionCount {
 impl RetentionCount {
     /// Starts a count at the newest entry.
     pub const fn new(keep: u64, ahead_ms: u64) -> Self {
-        let newest = BTreeMap::new();
         Self {
             keep,
             ahead_ms,
             below: Key::MAX,
-            newest,
+            newest: BTreeMap::new(),
             found: 0,
             backdated: BTreeMap::new(),
             is_finished: false,
         }
     }
 
-    /// The id time, in Unix milliseconds, before which scanned messages may be erased. `None` if
-    /// too few were found.
+    /// The oldest ID time to retain, in Unix milliseconds, going by the messages scanned so far.
+    /// `None` if fewer than `keep` were found.
     pub fn retained_from(&self) -> Option<u64> {
-        let (oldest, _) = self.newest.first_key_value()?;
-        let earlier = self.backdated.range(..oldest).next_back();
-        let from =
-            earlier.filter(|(_, sent_ms)| *sent_ms >= oldest).map_or(oldest, |(id_ms, _)| id_ms);
-        (self.found >= self.keep).then_some(*from)
+        if self.found < self.keep {
+            return None;
+        }
+        let (&oldest_ms, _) = self.newest.first_key_value()?;
+
+        // A retained message may be backdated to before `oldest_ms`. Its ID time is then the start
+        // of the last period that begins before `oldest_ms`.
+        if let Some((&id_ms, &counted_ms)) = self.backdated.range(..oldest_ms).next_back()
+            && counted_ms >= oldest_ms
+        {
+            return Some(id_ms);
+        }
+        Some(oldest_ms)
     }
 
-    fn take(&mut self, mid: Mid, key: Key) {
-        let mut ms = mid.unix_ms();
-        if ms.is_multiple_of(Mid::KEYED_PERIOD_MS) && !bug!(BackdatedExpiresFirst) {
-            ms = key.hlc.ms().clamp(ms, ms + Mid::KEYED_PERIOD_MS - 1);
-            self.backdated.entry(mid.unix_ms()).or_insert(ms);
+    /// Counts the message with this ID and key.
+    fn add(&mut self, mid: Mid, key: Key) {
+        // Only its round time shows that an ID is backdated.
+        let id_ms = mid.unix_ms();
+        let is_backdated = id_ms.is_multiple_of(Mid::KEYED_PERIOD_MS);
+
+        let mut counted_ms = id_ms;
+        if is_backdated && !bug!(BackdatedExpiresFirst) {
+            let period_end_ms = id_ms + Mid::KEYED_PERIOD_MS - 1;
+            counted_ms = key.hlc.ms().clamp(id_ms, period_end_ms);
+            // The scan goes backwards, so a period's newest message is found first.
+            self.backdated.entry(id_ms).or_insert(counted_ms);
         }
 
-        *self.newest.entry(ms).or_default() += 1;
+        *self.newest.entry(counted_ms).or_default() += 1;
         self.found += 1;
+
+        // Drop the oldest times for as long as `keep` messages remain without them.
         while let Some(oldest) = self.newest.first_entry()
             && self.found - oldest.get() >= self.keep
         {
@@ -83,7 +106,7 @@ impl RetentionCount {
     }
 }
 
-/// Runs one step of a count.
+/// Runs one step of a count, and returns the progress after it.
 pub(super) fn advance<S: StoreReader>(
     store: &S,
     room: RoomId,
@@ -92,14 +115,15 @@ pub(super) fn advance<S: StoreReader>(
     let keys = Timeline::whole(room).before(store, count.below, STEP_KEYS)?;
     count.is_finished = keys.len() < STEP_KEYS;
     for key in keys {
-        let newest_ms = key.hlc.ms().saturating_add(count.ahead_ms);
-        if count.retained_from().is_some_and(|ms| ms > newest_ms) {
+        // Neither this message nor any before it can have a later ID time than this.
+        let latest_id_ms = key.hlc.ms().saturating_add(count.ahead_ms);
+        if count.retained_from().is_some_and(|retained_ms| retained_ms > latest_id_ms) {
             count.is_finished = true;
             break;
         }
 
         if let Some(entry) = entry_at(store, key)? {
-            count.take(entry.event.mid, key);
+            count.add(entry.event.mid, key);
         }
         count.below = key;
     }

@@ -1,9 +1,12 @@
 //! Erases the personal data of deleted accounts: name, password, devices and settings.
 //!
-//! One event deletes an account: a write to [`DELETED_ACCOUNT`], or to [`ERASED_ACCOUNT`] if its
-//! messages go too. That removes the account's personal registers, and later writes to them are
-//! discarded, so the result does not depend on the order of arrival. Compaction erases the events
-//! once the deletion is replicated.
+//! One event deletes an account. It writes a register of the feature [`DELETED_ACCOUNT`], or of
+//! [`ERASED_ACCOUNT`] if the account's messages are deleted too.
+//!
+//! The batch that stores this event removes the account's *personal registers*: its nickname, and
+//! its registers of the features in `PERSONAL_FEATURES`. A write to one of them that arrives later
+//! is discarded, so the result does not depend on the order of arrival. In both cases, the event
+//! that holds the data is queued for compaction, which erases it once the deletion is replicated.
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::annotation::ERASED_ACCOUNT;
@@ -14,26 +17,30 @@ use super::register::{Register, RegisterKey};
 use super::write_batch::WriteBatch;
 use super::{Row, StoreReader, Successor};
 
-/// The feature number of the registers that delete an account and keep its messages. They are in
-/// the cluster's room, about the account, and the first write wins.
+/// The feature number of the registers that delete an account but keep its messages. Each is stored
+/// in [`RoomId::cluster`] with the account's ID as its subject, and the first write wins.
 pub const DELETED_ACCOUNT: u16 = 26;
 
-/// The features that store personal data in an account's own room: settings, the account, devices,
-/// the claims and records of password resets, push subscriptions, the rooms that always notify,
-/// API tokens, favourites, the cursors and read times of gateway clients, notification preferences, email, the profile and its photo.
-/// An imported identity stores its profile and its email address there.
+/// The numbers of the features that store personal data, which is in the account's [own
+/// room](RoomId::own). `chat/registers/kinds.rs` in the core crate names each number, and checks
+/// this list when it is compiled.
+///
+/// The data is: settings, the account, devices, the claims and records of password resets, push
+/// subscriptions, the rooms that always notify, API tokens, favourites, the cursors and read times
+/// of gateway clients, notification preferences, email, the profile and its photo. An imported
+/// identity stores its profile and its email address in the same way.
 #[doc(hidden)]
 pub const PERSONAL_FEATURES: [u16; 22] =
     [2, 8, 9, 21, 22, 27, 28, 29, 32, 43, 44, 49, 51, 52, 58, 60, 61, 62, 63, 73, 90, 91];
 
-/// The registers of which either one deletes an account.
+/// The two registers that can delete an account. A write to either is enough.
 #[doc(hidden)]
 pub fn deletion_registers(account: AccountId) -> [RegisterKey; 2] {
     [DELETED_ACCOUNT, ERASED_ACCOUNT]
         .map(|feature| RegisterKey::Feature(feature, RoomId::cluster(), account.bits()))
 }
 
-/// The account that a write to this register deletes.
+/// The account that a write to this register deletes, or `None` for any other register.
 #[doc(hidden)]
 pub const fn deleted_by(register: &RegisterKey) -> Option<AccountId> {
     match register {
@@ -44,7 +51,8 @@ pub const fn deleted_by(register: &RegisterKey) -> Option<AccountId> {
     }
 }
 
-/// The account whose personal data a write holds. Such data is always written as that account.
+/// The account whose personal data a write holds, or `None` if the register is not personal. A
+/// feature's personal data is always written in the name of its own account.
 #[doc(hidden)]
 pub fn data_subject(register: &RegisterKey, value: &Register) -> Option<AccountId> {
     match (register, value) {
@@ -65,7 +73,8 @@ pub fn is_discarded<S: StoreReader>(
     register: &RegisterKey,
     value: &Register,
 ) -> Result<bool, S::Error> {
-    for deletion in data_subject(register, value).into_iter().flat_map(deletion_registers) {
+    let Some(account) = data_subject(register, value) else { return Ok(false) };
+    for deletion in deletion_registers(account) {
         if store.register(&deletion)?.is_some() {
             return Ok(true);
         }
@@ -74,18 +83,19 @@ pub fn is_discarded<S: StoreReader>(
 }
 
 impl<S: StoreReader> WriteBatch<'_, S> {
-    /// An event that deleted the account.
+    /// The key of an event that deleted the account, on disk or in this batch. `None` if the
+    /// account is not deleted.
     pub(super) fn account_deletion(&mut self, account: AccountId) -> Result<Option<Key>, S::Error> {
         for register in deletion_registers(account) {
-            if let Some(held) = self.register(register)? {
-                return Ok(held.winner());
+            if let Some(value) = self.register(register)? {
+                return Ok(value.winner());
             }
         }
         Ok(None)
     }
 
-    /// Queues a write to be erased if it holds a deleted account's personal data, and returns
-    /// whether it does.
+    /// Queues a write to be erased if it holds a deleted account's personal data. Returns `true` in
+    /// that case, and the caller must not merge the write.
     pub(super) fn discard_if_personal(
         &mut self,
         register: &RegisterKey,
@@ -100,7 +110,8 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         Ok(true)
     }
 
-    /// Removes the personal registers of an account that this event deletes.
+    /// Removes the personal registers of an account, and queues their events to be erased.
+    /// `deletion` is the key of the event that deletes the account.
     pub(super) fn remove_personal_data(
         &mut self,
         account: AccountId,
@@ -112,7 +123,8 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         }
 
         for register in registers {
-            if let Some(value) = self.register(register)?.take() {
+            let removed = self.register(register)?.take();
+            if let Some(value) = removed {
                 self.rows.push(Row::ForgetRegister(register));
                 self.erase_after(&value, deletion);
             }
@@ -120,8 +132,10 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         Ok(())
     }
 
+    /// Queues the event that wrote `value`, to be erased once the event `deletion` is replicated.
     fn erase_after(&mut self, value: &Register, deletion: Key) {
-        let successor = Some(Successor::Event(deletion.event()));
-        self.superseded.extend(value.winner().map(|key| (key, successor)));
+        if let Some(write) = value.winner() {
+            self.superseded.insert(write, Some(Successor::Event(deletion.event())));
+        }
     }
 }

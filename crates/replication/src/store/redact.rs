@@ -1,6 +1,9 @@
-//! Leaves deleted text out of a copy of the logs, although the disk has not erased it yet.
+//! Leaves deleted text out of a copy of the logs, such as a backup.
 //!
-//! Such an event is copied as a *stub*, which has the event's hash but not its contents.
+//! A disk erases a deleted or expired message only some time later, so a copy could still contain
+//! its text. A [`Redactor`] replaces such an event with a *stub*, which has the event's hash but
+//! not its contents. It does so only if the copy also includes the event that deleted the message
+//! or made it expire. Otherwise the message would be missing from the copy without a cause.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,25 +17,27 @@ use chatty_protocol::types::vector::Vector;
 use super::register::{Register, RegisterKey};
 use super::{Entry, StoreReader, Successor, is_before_cutoff};
 
-/// Finds the events that a copy doesn't need, because it also has what deleted them.
+/// Replaces deleted and expired events with their stubs, for one copy of the logs.
 #[derive(Debug)]
 pub struct Redactor<'a> {
     /// The events that the copy includes.
     copied: &'a Vector,
-    /// The deleted messages and outdated annotations that wait for compaction.
+    /// The events that wait to be erased, such as deleted messages and outdated edits, because of
+    /// an event that the copy includes.
     queued: BTreeSet<EventId>,
 }
 
 impl<'a> Redactor<'a> {
-    /// Prepares for a copy of these events.
+    /// Prepares for a copy that includes the events `copied`.
     ///
     /// # Errors
     /// A read failed.
     pub fn new<S: StoreReader>(store: &S, copied: &'a Vector) -> Result<Self, S::Error> {
         let mut queued = BTreeSet::new();
-        for (key, successor) in store.superseded(None, usize::MAX)? {
-            if let Successor::Event(by) = successor
-                && copied.covers(by)
+        let compaction_queue = store.superseded(None, usize::MAX)?;
+        for (key, successor) in compaction_queue {
+            if let Successor::Event(superseding) = successor
+                && copied.covers(superseding)
             {
                 queued.insert(key.event());
             }
@@ -40,7 +45,8 @@ impl<'a> Redactor<'a> {
         Ok(Self { copied, queued })
     }
 
-    /// An event, or its stub if it is deleted or has expired. Both have the same hash.
+    /// Returns what to put into the copy for an entry: its event, or the event's stub if it is
+    /// deleted or has expired. Both have the same hash.
     ///
     /// # Errors
     /// A read failed.
@@ -48,11 +54,11 @@ impl<'a> Redactor<'a> {
         let Entry { log, event, .. } = entry;
         let is_queued = self.queued.contains(&event.id(log));
 
-        // A flag may hold a scheduled message.
+        // A flag is not a message, but it may hold the text of a scheduled one.
         if is_queued && event.flag().is_some() {
             return Ok(Arc::new(event.void()));
         }
-        let Some(message) = message_of(&event) else { return Ok(event) };
+        let Some(message) = owning_message(&event) else { return Ok(event) };
 
         let is_deleted = is_queued
             || self.is_author_erased(store, &message)?
@@ -60,7 +66,7 @@ impl<'a> Redactor<'a> {
         Ok(if is_deleted { Arc::new(event.void()) } else { event })
     }
 
-    /// Whether the copy includes an event that erased all messages of this one's author.
+    /// Whether the copy includes an event that erased all messages of `message`'s author.
     fn is_author_erased<S: StoreReader>(
         &self,
         store: &S,
@@ -84,9 +90,9 @@ impl<'a> Redactor<'a> {
     }
 }
 
-/// The message that an event annotates, or else the event's own identity. A tombstone, which is the
-/// annotation that deletes a message, is not redacted together with that message.
-fn message_of(event: &Event) -> Option<Identity> {
+/// The message with which an event is erased: the message that it is, edits or reacts to. `None`
+/// for other events. That includes a tombstone, which must outlast the message that it deletes.
+fn owning_message(event: &Event) -> Option<Identity> {
     if let Some((message, _, annotation)) = event.annotation()
         && !matches!(annotation.kind, AnnotationKind::Tombstone { .. })
     {
