@@ -1,4 +1,9 @@
-//! The lists that order records by time, so that a query reads only those that it returns.
+//! The lists that order Activity records by time, so that a query reads only the records it needs.
+//!
+//! An entry of a list is a message and a key, by which the list is sorted. The entries follow from
+//! the records: [`ActivityRecord::listings`] says where a record is listed, and the database
+//! updates its lists whenever a record changes. A query reads several lists at once, with
+//! [`MergedLists`].
 
 use std::collections::BTreeSet;
 
@@ -12,58 +17,71 @@ use super::{ActivityRecord, EVERYONE, THREADS};
 use crate::store::StoreReader;
 
 /// How many entries of a list are read at once.
-const STEP: usize = 64;
+const READ_STEP: usize = 64;
 
-/// A list of messages, each at a key. It follows from the records.
+/// Identifies a list of messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[non_exhaustive]
 pub enum ActivityList {
-    /// The messages that mention a user.
+    /// The messages that mention a user, each at its own key.
     Mentions(AccountId),
-    /// Those that they have not seen.
+    /// The mentions that the user has not seen.
     UnseenMentions(AccountId),
-    /// The threads that they follow, at their newest replies.
+    /// The first messages of the threads that a user follows, each at the key of its newest reply.
     Threads(AccountId),
-    /// Those in which they may have unread replies.
+    /// The followed threads in which the user may have unread replies.
     UnreadThreads(AccountId),
-    /// The messages that they have saved, at the flags.
+    /// The messages that a user has saved, each at the key of the flag that saved it.
     Saved(AccountId),
-    /// The same for those that they have marked as unread.
+    /// The messages that a user has marked as unread, each at the key of the flag that marked it.
     MarkedUnread(AccountId),
-    /// The messages that mention a whole room.
+    /// The messages that mention a whole room, each at its own key.
     RoomMentions(RoomId),
 }
 
 impl ActivityRecord {
-    /// Where the lists have this record of an account, about a message in a room.
+    /// The lists that this record is in, each with its key there. `account` is the record's user,
+    /// and `room` is the room of its message.
     pub fn listings(&self, account: AccountId, room: RoomId) -> BTreeSet<(ActivityList, Key)> {
-        let mention = self.mention.map(|(key, _)| key);
+        let mut listings = BTreeSet::new();
+
+        // These two accounts are not users, and have no lists of their own.
         if account == EVERYONE || account == THREADS {
-            return mention
-                .map(|key| (ActivityList::RoomMentions(room), key))
-                .into_iter()
-                .collect::<BTreeSet<_>>();
+            if let Some((key, _)) = self.mention {
+                listings.insert((ActivityList::RoomMentions(room), key));
+            }
+            return listings;
         }
 
-        let newest = self.newest_replies.values().max().copied();
-        let has_unread = self.newest_replies.iter().any(|(log, key)| *key > self.position(*log));
-        let flagged = self.flags.iter().filter_map(|(flag, key)| match flag {
-            Flag::Saved(_, true) => Some((ActivityList::Saved(account), *key)),
-            Flag::Unread(_, true) => Some((ActivityList::MarkedUnread(account), *key)),
-            _ => None,
-        });
-        let others = [
-            (ActivityList::Mentions(account), mention),
-            (ActivityList::UnseenMentions(account), mention.filter(|_| !self.is_seen())),
-            (ActivityList::Threads(account), newest),
-            (ActivityList::UnreadThreads(account), newest.filter(|_| has_unread)),
-        ];
-        others.into_iter().filter_map(|(list, key)| Some((list, key?))).chain(flagged).collect()
+        if let Some((key, _)) = self.mention {
+            listings.insert((ActivityList::Mentions(account), key));
+            if !self.is_seen() {
+                listings.insert((ActivityList::UnseenMentions(account), key));
+            }
+        }
+
+        if let Some(&newest_reply) = self.newest_replies.values().max() {
+            listings.insert((ActivityList::Threads(account), newest_reply));
+            if self.newest_replies.iter().any(|(log, key)| *key > self.read_position(*log)) {
+                listings.insert((ActivityList::UnreadThreads(account), newest_reply));
+            }
+        }
+
+        for (flag, key) in &self.flags {
+            let list = match flag {
+                Flag::Saved(_, true) => ActivityList::Saved(account),
+                Flag::Unread(_, true) => ActivityList::MarkedUnread(account),
+                _ => continue,
+            };
+            listings.insert((list, *key));
+        }
+        listings
     }
 }
 
 impl ActivityList {
-    /// Computes a part of it from all records of its owner, for a store that keeps no lists.
+    /// Computes up to `limit` entries of this list before a key, newest first. It reads all records
+    /// of the list's user or room, and is for a store that keeps no lists.
     pub(in crate::store) fn scan<S: StoreReader + ?Sized>(
         self,
         store: &S,
@@ -90,58 +108,73 @@ impl ActivityList {
     }
 }
 
-/// A mention, or a thread at its newest reply.
+/// An entry of a list of mentions or of threads. Entries are ordered by their keys first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Listed {
+pub(super) struct ListEntry {
+    /// The key of the mentioning message, or of the thread's newest reply.
     pub(super) key: Key,
     pub(super) is_thread: bool,
+    /// The mentioning message, or the thread's first message.
     pub(super) message: Identity,
+}
+
+/// The keys `from..before` of a list. Ranges are ordered by `before` first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct ListRange {
+    before: Key,
+    list: ActivityList,
+    from: Key,
 }
 
 /// Reads several lists as one, newest first and without duplicates.
 #[derive(Default)]
-pub(super) struct Merged {
-    /// The entries that were read and not taken yet.
-    ahead: BTreeSet<Listed>,
-    /// The lists that may have more, each with the key before which it continues, and its oldest wanted key.
-    rest: BTreeSet<(Key, ActivityList, Key)>,
+pub(super) struct MergedLists {
+    /// The entries that were read from disk and not taken yet.
+    buffered: BTreeSet<ListEntry>,
+    /// The parts of the lists that have not been read from disk yet.
+    remaining: BTreeSet<ListRange>,
 }
 
-impl Merged {
-    /// Adds the part of a list that is in a range.
+impl MergedLists {
+    /// Adds the entries of a list whose keys are in `from..before`.
     pub(super) fn add(&mut self, list: ActivityList, from: Key, before: Key) {
-        self.rest.insert((before, list, from));
+        self.remaining.insert(ListRange { before, list, from });
     }
 
-    /// Takes all entries with the newest key.
+    /// Removes and returns all entries that share the newest key. The result is empty at the end.
     pub(super) fn take_newest<S: StoreReader>(
         &mut self,
         store: &S,
-    ) -> Result<Vec<Listed>, S::Error> {
-        while let Some((before, list, from)) = self.rest.last().copied()
-            && self.ahead.last().is_none_or(|newest| newest.key < before)
+    ) -> Result<Vec<ListEntry>, S::Error> {
+        // Read on until no remaining range can have an entry as new as the newest buffered one.
+        while let Some(range) = self.remaining.last().copied()
+            && self.buffered.last().is_none_or(|newest| newest.key < range.before)
         {
-            self.rest.pop_last();
-            let mut entries = store.activity_list(list, before, STEP)?;
-            entries.retain(|(key, _)| *key >= from);
-            if let Some((last, _)) = entries.get(STEP - 1) {
-                self.rest.insert((*last, list, from));
-            }
-
-            let is_thread =
-                matches!(list, ActivityList::Threads(_) | ActivityList::UnreadThreads(_));
-            self.ahead.extend(entries.into_iter().map(|(key, message)| Listed {
-                key,
-                is_thread,
-                message,
-            }));
+            self.remaining.pop_last();
+            self.read_step(store, range)?;
         }
 
-        let key = self.ahead.last().map(|next| next.key);
+        let newest_key = self.buffered.last().map(|entry| entry.key);
         let mut newest = Vec::new();
-        while self.ahead.last().is_some_and(|next| Some(next.key) == key) {
-            newest.extend(self.ahead.pop_last());
+        while self.buffered.last().is_some_and(|entry| Some(entry.key) == newest_key) {
+            newest.extend(self.buffered.pop_last());
         }
         Ok(newest)
+    }
+
+    /// Buffers the newest entries of a range. If it may have more, the rest of the range remains.
+    fn read_step<S: StoreReader>(&mut self, store: &S, range: ListRange) -> Result<(), S::Error> {
+        let mut entries = store.activity_list(range.list, range.before, READ_STEP)?;
+        entries.retain(|(key, _)| *key >= range.from);
+        if let Some((oldest_key, _)) = entries.get(READ_STEP - 1) {
+            self.remaining.insert(ListRange { before: *oldest_key, ..range });
+        }
+
+        let is_thread =
+            matches!(range.list, ActivityList::Threads(_) | ActivityList::UnreadThreads(_));
+        for (key, message) in entries {
+            self.buffered.insert(ListEntry { key, is_thread, message });
+        }
+        Ok(())
     }
 }

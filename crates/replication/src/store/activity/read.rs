@@ -1,9 +1,17 @@
-//! Answers an [`ActivityQuery`], by turning a user's [records](ActivityRecord) into the items of
+//! Answers an [`ActivityQuery`], by turning a user's [records](ActivityRecord) into the *items* of
 //! their Activity: mentions, followed threads and saved messages.
 //!
-//! The lists of `lists.rs` yield *candidates*, newest first. Each is then *confirmed*, which checks
-//! that a message is visible, or counts a thread's unread replies. A *mark* is a message that the
-//! user has marked as unread. It makes its room or thread unread from there on.
+//! The lists of `lists.rs` yield entries, newest first. An entry that concerns the user becomes a
+//! *candidate* item. A candidate that is needed is then *confirmed*, which takes more reads: it
+//! checks that a message is visible, or counts a thread's unread replies.
+//!
+//! Whether an item is unread normally depends on the user's flags, and not on their *read marker*,
+//! which says how far they have read a conversation. There are two exceptions:
+//!
+//! - Messages from before the cluster first used Activity have no flags. They count as read if the
+//!   read marker covers them.
+//! - A *mark* is a message that the user has marked as unread. It makes its room or thread unread
+//!   from that message on.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +25,7 @@ use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::session::Line;
 
-use super::lists::{ActivityList, Listed, Merged};
+use super::lists::{ActivityList, ListEntry, MergedLists};
 use super::threads::FoundThread;
 use super::{ActivityFilter, ActivityKind, ActivityRecord, EVERYONE};
 use crate::store::annotations::AnnotationReader;
@@ -39,11 +47,12 @@ pub struct ActivityQuery {
     pub account: AccountId,
     /// One conversation, or `None` for all.
     pub room: Option<RoomId>,
-    /// Their rooms and direct conversations. Elsewhere, only mentions by name count.
+    /// The user's rooms and direct conversations. In other rooms, only mentions by name count.
     pub memberships: BTreeMap<RoomId, Membership>,
-    /// The first use of Activity. Older items are also read if their room's marker covers them.
+    /// The key of the event that marks the cluster's first use of Activity. An older item also
+    /// counts as read if the user's read marker covers it.
     pub first_use: Key,
-    /// The users whom they have blocked.
+    /// The users whom this user has blocked.
     pub blocked: BTreeSet<AccountId>,
     /// The events that can be shown.
     pub within: Arc<Vector>,
@@ -51,41 +60,44 @@ pub struct ActivityQuery {
     pub detail: Detail,
 }
 
-/// A user's place in a conversation.
+/// When a user joined a conversation, and how far they have read it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Membership {
-    /// When they joined.
+    /// The position in the conversation's timeline at which the user joined.
     pub joined: Key,
-    /// Their read marker covers everything up to this key.
+    /// The user's read marker covers everything up to this key.
     pub read_upto: Key,
-    /// It also covers these events.
+    /// The read marker also covers these events.
     pub seen: Vector,
 }
 
 impl Membership {
+    /// Whether the user's read marker covers the message at this key.
     fn has_read(&self, key: Key) -> bool {
         key <= self.read_upto || self.seen.covers(key.event())
     }
 }
 
-/// What an [`ActivityQuery`] returns.
+/// What an [`ActivityQuery`] returns. The messages that are marked as unread are always returned
+/// too.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Detail {
-    /// Up to this many unread items of each conversation without their text, and what is saved or marked as unread.
+    /// Up to this many unread items of each conversation, without their text, and the saved
+    /// messages.
     Unread(usize),
-    /// Many unread items, so that they can be marked as read, and the newest messages of each
-    /// conversation.
+    /// What is needed to mark everything as read: many unread items, and the keys of each
+    /// conversation's newest messages.
     Clearing,
-    /// Items with their text.
+    /// A page of items with their text.
     Page {
         /// Which items.
         filter: ActivityFilter,
-        /// Only those before this key.
+        /// Only items before this key.
         before: Key,
-        /// How many.
+        /// How many items. Items with the same key stay together, so a page may have more.
         limit: usize,
     },
-    /// The summaries of these threads of the conversation, and what is marked as unread.
+    /// The summaries of the threads with these first messages, in [`ActivityQuery::room`].
     Threads(Vec<MessageRef>),
 }
 
@@ -94,18 +106,21 @@ pub enum Detail {
 pub struct FoundActivity {
     /// The items, newest first.
     pub items: Vec<FoundItem>,
-    /// For a page, the message or the newest reply of each item, and then the first messages of its threads.
+    /// For a page: one message for each item, in the order of `items`. For a thread, that is its
+    /// newest reply. The first messages of the page's threads follow after those.
     pub lines: Vec<Line>,
     /// For a page, whether older messages are still being indexed.
     pub is_indexing: bool,
-    /// Where to continue, if items were left out.
+    /// If items were left out, the key at which to continue.
     pub next: Option<Key>,
     /// The saved messages, newest first in each conversation.
     pub saved: Vec<Identity>,
-    /// The messages that are marked as unread, each with its position and the number of messages from there on that
-    /// the read marker covers. That is 0 for a reply that is only in its thread.
+    /// The messages that are marked as unread, newest first, as `(message, key, count)`. The count
+    /// says how many messages the mark makes unread again: those from the marked one on that the
+    /// read marker covers, and at least 1. It is 0 for a reply that is shown only in its thread.
     pub marked_unread: Vec<(Identity, Key, usize)>,
-    /// For each conversation, the last key of each log among its newest messages.
+    /// For [`Detail::Clearing`]: the keys to which the read markers can advance. Among each
+    /// conversation's newest messages, these are the last of each log.
     pub newest: Vec<(RoomId, Key)>,
     /// The requested threads.
     pub threads: Vec<FoundThread>,
@@ -118,58 +133,80 @@ pub struct FoundItem {
     pub kind: ActivityKind,
     /// The message, or the thread's first message.
     pub message: Identity,
-    /// The position of the message, or of the thread's newest reply.
+    /// The key of the message, or of the thread's newest reply.
     pub key: Key,
-    /// Whether the user has yet to see it.
+    /// Whether the item is unread.
     pub is_unread: bool,
-    /// A thread's unread replies.
+    /// For a thread, the number of unread replies. Replies that are unread mentions are not
+    /// counted, because they are items of their own.
     pub new_replies: usize,
-    /// The newest reply of each log in which a thread may have unread ones.
+    /// For a thread, the logs in which it may have unread replies, each with the key of its newest
+    /// reply.
     pub newest_replies: Vec<(Log, Key)>,
 }
 
-/// A query in progress.
-pub(super) struct Reading<'a, S> {
+impl FoundItem {
+    /// An item without any information about replies.
+    const fn new(kind: ActivityKind, message: Identity, key: Key, is_unread: bool) -> Self {
+        Self { kind, message, key, is_unread, new_replies: 0, newest_replies: Vec::new() }
+    }
+}
+
+/// What a mark makes unread.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct MarkScope {
+    room: RoomId,
+    /// The first message of a thread, or `None` for the room itself.
+    thread: Option<MessageRef>,
+}
+
+/// The state of one query while it is answered. `threads.rs` has more of its methods.
+pub(super) struct ActivityReader<'a, S> {
     pub(super) store: &'a S,
     pub(super) query: &'a ActivityQuery,
     pub(super) annotations: AnnotationReader<'a, S>,
     /// The retention cutoffs that were looked up so far, in Unix milliseconds.
     cutoffs: BTreeMap<RoomId, u64>,
-    /// From which key each room or thread is marked as unread. A thread is identified by its first
-    /// message, and the room itself by `None`.
-    pub(super) marks: BTreeMap<(RoomId, Option<MessageRef>), Key>,
+    /// For each room or thread that has a mark, the key from which it is unread.
+    marks: BTreeMap<MarkScope, Key>,
 }
 
+/// Answers a query for a user's Activity.
 pub(in crate::store) fn answer<S: StoreReader>(
     store: &S,
     query: &ActivityQuery,
 ) -> Result<FoundActivity, S::Error> {
-    let annotations = AnnotationReader::new(store);
-    let mut reading =
-        Reading { store, query, annotations, cutoffs: BTreeMap::new(), marks: BTreeMap::new() };
+    let mut reader = ActivityReader {
+        store,
+        query,
+        annotations: AnnotationReader::new(store),
+        cutoffs: BTreeMap::new(),
+        marks: BTreeMap::new(),
+    };
     let mut found = FoundActivity::default();
-    reading.read_marks(&mut found)?;
+    reader.read_marks(&mut found)?;
 
     match &query.detail {
         Detail::Unread(limit) => {
-            reading.unread(*limit, &mut found)?;
-            found.saved = reading.saved()?.into_iter().map(|item| item.message).collect::<Vec<_>>();
+            reader.read_unread(*limit, &mut found)?;
+            found.saved = reader.saved_items()?.into_iter().map(|item| item.message).collect();
         }
         Detail::Clearing => {
-            reading.unread(CLEARED_MAX, &mut found)?;
-            reading.read_newest(&mut found)?;
+            reader.read_unread(CLEARED_MAX, &mut found)?;
+            reader.read_newest(&mut found)?;
         }
         Detail::Page { filter, before, limit } => {
-            reading.page(*filter, *before, *limit, &mut found)?;
+            reader.read_page(*filter, *before, *limit, &mut found)?;
 
-            // Until older messages are indexed, the first use stays in the compaction queue.
+            // Indexing the older messages is a job in the compaction queue, at the key of the first
+            // use. It stays there until it is finished.
             let queued = store.superseded(Some(just_before(query.first_use)), 1)?;
             found.is_indexing = matches!(queued[..], [(_, Successor::Activity(_))]);
         }
         Detail::Threads(roots) => {
             if let Some(room) = query.room {
                 for root in roots {
-                    found.threads.push(reading.thread(root.in_room(room))?);
+                    found.threads.push(reader.thread_summary(root.in_room(room))?);
                 }
             }
         }
@@ -178,12 +215,9 @@ pub(in crate::store) fn answer<S: StoreReader>(
     Ok(found)
 }
 
-const fn item(kind: ActivityKind, message: Identity, key: Key, is_unread: bool) -> FoundItem {
-    FoundItem { kind, message, key, is_unread, new_replies: 0, newest_replies: Vec::new() }
-}
-
-impl<S: StoreReader> Reading<'_, S> {
-    /// Whether a message is retained, and its author neither blocked nor erased.
+impl<S: StoreReader> ActivityReader<'_, S> {
+    /// Whether a message can be shown: it has not expired, and its author is neither blocked by the
+    /// user nor deleted with all their messages.
     pub(super) fn is_visible(&mut self, message: &Identity) -> Result<bool, S::Error> {
         let cutoff = self.cached_cutoff_ms(message.room)?;
         Ok(!is_before_cutoff(message.mid, cutoff)
@@ -200,41 +234,59 @@ impl<S: StoreReader> Reading<'_, S> {
         Ok(cutoff)
     }
 
-    /// Whether an entry is from before the first use of Activity, and was read then.
-    pub(super) fn was_read_before(&self, room: RoomId, key: Key) -> bool {
-        (key < self.query.first_use || bug!(MarkerCoversMentions))
+    /// Whether the message at `key` counts as read because it is from before the first use of
+    /// Activity, and the user's read marker covers it. Outside their conversations, all such old
+    /// messages count as read.
+    pub(super) fn is_read_by_old_marker(&self, room: RoomId, key: Key) -> bool {
+        let is_old = key < self.query.first_use || bug!(MarkerCoversMentions);
+        is_old
             && self.query.memberships.get(&room).is_none_or(|membership| membership.has_read(key))
     }
 
-    /// The user's record of a message.
+    /// The user's record of a message, or an empty one if they have none.
     pub(super) fn record(&self, message: &Identity) -> Result<ActivityRecord, S::Error> {
         Ok(self.store.activity(self.query.account, message)?.unwrap_or_default())
     }
 
+    /// Whether a message is in a conversation that the query asks for.
     fn is_in_scope(&self, message: &Identity) -> bool {
         self.query.room.is_none_or(|room| room == message.room)
     }
 
+    /// The key from which the user has marked a room as unread, if they have.
+    fn room_mark(&self, room: RoomId) -> Option<Key> {
+        self.marks.get(&MarkScope { room, thread: None }).copied()
+    }
+
+    /// The key from which the user has marked the thread of `root` as unread, if they have.
+    pub(super) fn thread_mark(&self, root: &Identity) -> Option<Key> {
+        let scope = MarkScope { room: root.room, thread: Some(MessageRef::from(*root)) };
+        self.marks.get(&scope).copied()
+    }
+
     /// Fills in `self.marks` and [`FoundActivity::marked_unread`].
     fn read_marks(&mut self, found: &mut FoundActivity) -> Result<(), S::Error> {
-        for (message, key) in self.flagged(ActivityList::MarkedUnread(self.query.account))? {
-            let entry = entry_at(self.store, key)?;
+        let marked = self.flagged_messages(ActivityList::MarkedUnread(self.query.account))?;
+        for (message, marked_key) in marked {
+            let entry = entry_at(self.store, marked_key)?;
             let details = entry.map(|entry| entry.event.details()).unwrap_or_default();
             // The mark belongs to a thread only if its message is not shown in the room.
-            let root = match details.reply {
+            let thread = match details.reply {
                 Some(reply) if details.attention.is_thread_only => Some(reply.root),
                 _ => None,
             };
-            self.marks.insert((message.room, root), key);
+            // The marks come newest first, so the oldest one of each scope remains.
+            self.marks.insert(MarkScope { room: message.room, thread }, marked_key);
 
-            let later =
-                Timeline::stored(message.room).after(self.store, just_before(key), COUNT_MAX)?;
+            // Count the room's messages that were read, and that the mark makes unread again.
+            let timeline = Timeline::stored(message.room);
+            let from_mark = timeline.after(self.store, just_before(marked_key), COUNT_MAX)?;
             let membership = self.query.memberships.get(&message.room);
-            let read = later
+            let already_read = from_mark
                 .into_iter()
                 .filter(|key| membership.is_none_or(|membership| membership.has_read(*key)));
-            let read_count = if root.is_some() { 0 } else { read.count().max(1) };
-            found.marked_unread.push((message, key, read_count));
+            let read_count = if thread.is_some() { 0 } else { already_read.count().max(1) };
+            found.marked_unread.push((message, marked_key, read_count));
         }
         Ok(())
     }
@@ -242,10 +294,15 @@ impl<S: StoreReader> Reading<'_, S> {
     /// Fills in [`FoundActivity::newest`].
     fn read_newest(&self, found: &mut FoundActivity) -> Result<(), S::Error> {
         for room in self.query.memberships.keys() {
-            // The keys are newest first, so the first that appears of each log is its last.
-            let mut logs = BTreeSet::new();
+            // The keys are newest first, so the first key of each log is that log's newest.
+            let mut seen_logs = BTreeSet::new();
             for key in Timeline::stored(*room).before(self.store, Key::MAX, COUNT_MAX)? {
-                if self.query.within.covers(key.event()) && logs.insert(key.event().log) {
+                if !self.query.within.covers(key.event()) {
+                    continue;
+                }
+
+                let is_first_of_log = seen_logs.insert(key.event().log);
+                if is_first_of_log {
                     found.newest.push((*room, key));
                 }
             }
@@ -253,18 +310,19 @@ impl<S: StoreReader> Reading<'_, S> {
         Ok(())
     }
 
-    /// Whether a reply is an item by itself, so that its thread doesn't count it too.
+    /// Whether a reply mentions the user or the whole room, and the user has not seen it. Such a
+    /// reply is an item by itself, so its thread doesn't count it too.
     fn is_unread_mention(&self, reply: &Identity) -> Result<bool, S::Error> {
-        let own = self.record(reply)?;
-        let everyone = self.store.activity(EVERYONE, reply)?;
-        let mentions_room = everyone.is_some_and(|record| record.mention.is_some());
-        Ok((own.mention.is_some() || mentions_room) && !own.is_seen())
+        let user_record = self.record(reply)?;
+        let room_record = self.store.activity(EVERYONE, reply)?;
+        let mentions_room = room_record.is_some_and(|record| record.mention.is_some());
+        Ok((user_record.mention.is_some() || mentions_room) && !user_record.is_seen())
     }
 
-    /// The lists that have all items of a filter before a key.
-    fn lists(&self, filter: ActivityFilter, before: Key) -> Merged {
+    /// Selects the lists that together have all items that pass `filter`, up to the key `before`.
+    fn lists(&self, filter: ActivityFilter, before: Key) -> MergedLists {
         let account = self.query.account;
-        let mut lists = Merged::default();
+        let mut lists = MergedLists::default();
         let mentions = ActivityList::Mentions(account);
         let threads = ActivityList::Threads(account);
         let wanted = match filter {
@@ -281,8 +339,9 @@ impl<S: StoreReader> Reading<'_, S> {
 
         // Items from a mark onwards are unread again, even if the user has seen them.
         if filter == ActivityFilter::Unread {
-            for ((_, root), from) in &self.marks {
-                lists.add(if root.is_some() { threads } else { mentions }, *from, before);
+            for (scope, marked_key) in &self.marks {
+                let list = if scope.thread.is_some() { threads } else { mentions };
+                lists.add(list, *marked_key, before);
             }
         }
 
@@ -294,11 +353,12 @@ impl<S: StoreReader> Reading<'_, S> {
         lists
     }
 
-    /// The item for an entry of a list, if it concerns the user. A thread that may have unread
-    /// replies counts as unread, until [`Self::confirm`] has counted them.
-    fn candidate(&self, listed: Listed) -> Result<Option<FoundItem>, S::Error> {
+    /// The candidate item for an entry of a list, or `None` if the entry doesn't concern the user
+    /// or the query. A thread that may have unread replies counts as unread, until
+    /// [`Self::confirm`] has counted them.
+    fn candidate(&self, listed: ListEntry) -> Result<Option<FoundItem>, S::Error> {
         let query = self.query;
-        let Listed { key, is_thread, message } = listed;
+        let ListEntry { key, is_thread, message } = listed;
         let membership = query.memberships.get(&message.room);
         if !self.is_in_scope(&message) || (is_thread && membership.is_none()) {
             return Ok(None);
@@ -307,9 +367,8 @@ impl<S: StoreReader> Reading<'_, S> {
         let record = self.record(&message)?;
         if is_thread {
             let newest_replies = self.unread_logs(message.room, &record);
-            let is_unread = !newest_replies.is_empty()
-                || self.marks.contains_key(&(message.room, Some(message.into())));
-            let thread = item(ActivityKind::Thread, message, key, is_unread);
+            let is_unread = !newest_replies.is_empty() || self.thread_mark(&message).is_some();
+            let thread = FoundItem::new(ActivityKind::Thread, message, key, is_unread);
             return Ok(Some(FoundItem { newest_replies, ..thread }));
         }
 
@@ -317,7 +376,8 @@ impl<S: StoreReader> Reading<'_, S> {
             return Ok(None);
         }
 
-        // A mention of the whole room addresses those who had joined by then, except its author.
+        // If the user's record has no mention, the entry is a mention of the whole room. That
+        // addresses those who had joined by then, except its author.
         let is_addressed = membership.is_some_and(|membership| key > membership.joined)
             && message.account != query.account;
         let kind = match record.mention {
@@ -326,14 +386,14 @@ impl<S: StoreReader> Reading<'_, S> {
             None => return Ok(None),
         };
 
-        let is_marked = self.marks.get(&(message.room, None)).is_some_and(|from| *from <= key);
+        let is_marked = self.room_mark(message.room).is_some_and(|marked_key| marked_key <= key);
         let is_unread =
-            is_marked || (!record.is_seen() && !self.was_read_before(message.room, key));
-        Ok(Some(item(kind, message, key, is_unread)))
+            is_marked || (!record.is_seen() && !self.is_read_by_old_marker(message.room, key));
+        Ok(Some(FoundItem::new(kind, message, key, is_unread)))
     }
 
-    /// Returns whether the user can see a candidate. For a thread, it also counts the unread
-    /// replies and corrects `is_unread`.
+    /// Completes a candidate, and returns whether it can be shown. For a thread, this counts the
+    /// unread replies into `item`, and corrects its `is_unread`.
     fn confirm(&mut self, item: &mut FoundItem) -> Result<bool, S::Error> {
         if item.kind != ActivityKind::Thread {
             return self.is_visible(&item.message);
@@ -349,9 +409,10 @@ impl<S: StoreReader> Reading<'_, S> {
         Ok(true)
     }
 
-    /// Finds up to `limit` unread items of each conversation, newest first.
-    fn unread(&mut self, limit: usize, found: &mut FoundActivity) -> Result<(), S::Error> {
-        let mut counts: BTreeMap<RoomId, usize> = BTreeMap::new();
+    /// Finds up to `limit` unread items of each conversation, newest first. Sets `found.next` if a
+    /// conversation may have more.
+    fn read_unread(&mut self, limit: usize, found: &mut FoundActivity) -> Result<(), S::Error> {
+        let mut items_by_room: BTreeMap<RoomId, usize> = BTreeMap::new();
         let mut lists = self.lists(ActivityFilter::Unread, Key::MAX);
         loop {
             let newest = lists.take_newest(self.store)?;
@@ -360,23 +421,30 @@ impl<S: StoreReader> Reading<'_, S> {
             }
 
             for listed in newest {
-                let count = counts.entry(listed.message.room).or_default();
-                if *count >= limit && found.next.is_some() {
+                // The entries of a full conversation are read only to learn that there are more.
+                let item_count = items_by_room.entry(listed.message.room).or_default();
+                let is_full = *item_count >= limit;
+                if is_full && found.next.is_some() {
                     continue;
                 }
+
                 let Some(mut item) = self.candidate(listed)?.filter(|item| item.is_unread) else {
                     continue;
                 };
-
-                if *count >= limit {
+                if is_full {
                     found.next = Some(item.key);
-                } else if self.confirm(&mut item)? && item.is_unread {
-                    *count += 1;
+                    continue;
+                }
+
+                let can_show = self.confirm(&mut item)?;
+                if can_show && item.is_unread {
+                    *item_count += 1;
                     found.items.push(item);
                 }
             }
 
-            // A query for all conversations goes on, since the others may not be full yet.
+            // A query for one conversation ends when that is full. A query for all goes on, since
+            // the others may not be full yet.
             if self.query.room.is_some() && found.next.is_some() {
                 break;
             }
@@ -384,13 +452,15 @@ impl<S: StoreReader> Reading<'_, S> {
         Ok(())
     }
 
-    /// The visible messages in a list of saved or marked ones, with their positions, newest first.
-    fn flagged(&mut self, list: ActivityList) -> Result<Vec<(Identity, Key)>, S::Error> {
+    /// The visible messages in the user's list of saved or of marked ones, newest first. Each comes
+    /// with its own key, instead of the key of the flag at which it is listed.
+    fn flagged_messages(&mut self, list: ActivityList) -> Result<Vec<(Identity, Key)>, S::Error> {
         let mut found = Vec::new();
         let mut flagged = self.store.activity_list(list, Key::MAX, FLAGGED_MAX)?;
         flagged.retain(|(_, message)| self.is_in_scope(message));
 
         for (_, message) in &flagged {
+            // A resent message has several keys. It is shown at the smallest that `within` covers.
             let keys = self.store.keys(message)?;
             let key = keys.into_iter().find(|key| self.query.within.covers(key.event()));
             if self.is_visible(message)?
@@ -403,48 +473,59 @@ impl<S: StoreReader> Reading<'_, S> {
         Ok(found)
     }
 
-    fn saved(&mut self) -> Result<Vec<FoundItem>, S::Error> {
-        let saved = self.flagged(ActivityList::Saved(self.query.account))?.into_iter();
-        Ok(saved.map(|(message, key)| item(ActivityKind::Saved, message, key, false)).collect())
+    /// The items for the user's saved messages, newest first. They are never unread.
+    fn saved_items(&mut self) -> Result<Vec<FoundItem>, S::Error> {
+        let saved = self.flagged_messages(ActivityList::Saved(self.query.account))?.into_iter();
+        let is_unread = false;
+        Ok(saved
+            .map(|(message, key)| FoundItem::new(ActivityKind::Saved, message, key, is_unread))
+            .collect())
     }
 
     /// Finds about `limit` items before a key, with their text.
-    fn page(
+    fn read_page(
         &mut self,
         filter: ActivityFilter,
         before: Key,
         limit: usize,
         found: &mut FoundActivity,
     ) -> Result<(), S::Error> {
-        let passes = |item: &FoundItem| item.is_unread || filter != ActivityFilter::Unread;
+        // The choice of lists applies the filter, except that a listed item may have been read.
+        let passes_filter = |item: &FoundItem| item.is_unread || filter != ActivityFilter::Unread;
+
         // The items come either from the saved messages or from the lists. The other source is
         // empty.
         let (mut saved, mut lists) = match filter {
-            ActivityFilter::Saved => (self.saved()?.into_iter(), Merged::default()),
+            ActivityFilter::Saved => (self.saved_items()?.into_iter(), MergedLists::default()),
             _ => (Vec::new().into_iter(), self.lists(filter, before)),
         };
 
         let mut roots = Vec::new();
         loop {
-            // A mention and its thread can have the same key, and must not be on different pages.
+            // Each round handles all candidates with one key. A mention and its thread can have the
+            // same key, and must not be on different pages.
             let newest = lists.take_newest(self.store)?;
-            let mut items: Vec<_> = saved.find(|item| item.key < before).into_iter().collect();
-            if newest.is_empty() && items.is_empty() {
+            let next_saved = saved.find(|item| item.key < before);
+            if newest.is_empty() && next_saved.is_none() {
                 break;
             }
 
+            let mut candidates: Vec<FoundItem> = next_saved.into_iter().collect();
             for listed in newest {
-                items.extend(self.candidate(listed)?.filter(passes));
+                candidates.extend(self.candidate(listed)?.filter(passes_filter));
             }
-            if found.items.len() >= limit && !items.is_empty() {
+
+            if found.items.len() >= limit && !candidates.is_empty() {
+                // The page is full and these candidates are left over, so there is a next page.
                 found.next = found.items.last().map(|last| last.key);
                 break;
             }
 
             let has_mention = filter == ActivityFilter::All
-                && items.iter().any(|item| item.kind != ActivityKind::Thread);
-            for mut item in items {
-                if !self.confirm(&mut item)? || !passes(&item) {
+                && candidates.iter().any(|item| item.kind != ActivityKind::Thread);
+            for mut item in candidates {
+                let can_show = self.confirm(&mut item)?;
+                if !can_show || !passes_filter(&item) {
                     continue;
                 }
 
@@ -452,7 +533,7 @@ impl<S: StoreReader> Reading<'_, S> {
                     // A read thread is left out if its newest reply is listed as a mention.
                     ActivityKind::Thread if !item.is_unread && has_mention => None,
                     ActivityKind::Thread => {
-                        roots.extend(self.root(&item.message)?);
+                        roots.extend(self.visible_root(&item.message)?);
                         self.newest_reply(&item)?
                     }
                     _ => entry_at(self.store, item.key)?,
