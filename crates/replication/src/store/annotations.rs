@@ -1,13 +1,19 @@
-//! The stored effect of annotations: one record per annotated message, on disk only.
+//! Stores the effect of annotations, and looks up the current state of messages.
 //!
 //! An *annotation* is an event that edits, deletes or reacts to a message. One that deletes is
-//! called a *tombstone*.
+//! called a *tombstone*. Votes in polls and link previews, together called *notes*, are stored as
+//! reactions.
 //!
-//! A record depends only on which annotations and replies exist, not on their order of arrival. It
-//! holds no message text, only the key of the winning edit.
+//! Each message with annotations or replies has one [`AnnotationRecord`], which is only on disk.
+//! The record depends only on which annotations and replies exist, not on their order of arrival.
+//! It holds no message text, only the key of the winning edit. An [`AnnotationReader`] turns the
+//! record into the [`Annotations`] that clients get with the message.
+//!
+//! An account is *erased* if it was deleted with all its messages and reactions. The reader hides
+//! those at once, although removing them from the records takes a while.
 //!
 //! - `notes.rs`: counting votes, and finding the link preview
-//! - `write.rs`: merging annotations, and queueing what they make erasable
+//! - `write.rs`: merging a batch's annotations, and queueing the events that they make obsolete
 
 mod notes;
 mod write;
@@ -16,6 +22,7 @@ use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::sync::Arc;
 
 use chatty_protocol::bugs::bug;
+use chatty_protocol::features::timeline::polls::VOTERS_NAMED;
 use chatty_protocol::types::annotation::{AnnotationKind, ERASED_ACCOUNT};
 use chatty_protocol::types::attention::ACKNOWLEDGEMENT;
 use chatty_protocol::types::event::{Event, Identity};
@@ -24,6 +31,7 @@ use chatty_protocol::types::message::{
     Annotations, AnnotationsFields, EMOJI_PER_MESSAGE_MAX, Edit, MessageUpdate, REACTORS_NAMED,
     Reaction, UPDATE,
 };
+use chatty_protocol::types::note::MessageNote;
 use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::session::Line;
@@ -32,11 +40,9 @@ use serde::{Deserialize, Serialize};
 use super::StoreReader;
 use super::execute_query::entry_at;
 use super::register::{Register, RegisterKey};
-use chatty_protocol::features::timeline::polls::VOTERS_NAMED;
-use chatty_protocol::types::note::MessageNote;
 
 /// How many emoji are remembered for each user and message, including removed ones. The oldest are
-/// dropped. See [`MessageNote::share_limit`].
+/// dropped. Some notes are counted separately: see [`MessageNote::share_limit`].
 const EMOJI_PER_USER_MAX: usize = 64;
 
 /// What is stored about an annotated message.
@@ -51,7 +57,8 @@ pub struct AnnotationRecord {
     pub reactions: Vec<StoredReaction>,
     /// How many replies each user has in the message's thread.
     pub replies: BTreeMap<AccountId, u32>,
-    /// The access changes that these annotations name, and the event that last added one.
+    /// The changes of access, such as removals from a private room, that a server must know before
+    /// it shows these annotations. The key is that of the event that last added to them.
     pub access: Option<(Key, Vector)>,
 }
 
@@ -64,18 +71,19 @@ pub struct StoredReaction {
     pub key: Key,
     /// The user.
     pub account: AccountId,
-    /// Their name at the time.
+    /// The user's name at the time.
     pub nick: String,
-    /// The emoji.
+    /// The emoji, or an encoded [`MessageNote`].
     pub emoji: String,
-    /// Whether the reaction was added or removed.
+    /// `true` if the user added the reaction, and `false` if they removed it.
     pub added: bool,
 }
 
-/// An event whose contents no longer count, and the event that superseded it.
+/// The key of an event that no longer counts, and the key of the event that superseded it.
 type Superseded = (Key, Key);
 
-/// Whether one write beats another: by the greater ID, and among retries by the smaller key.
+/// Whether the annotation with `mid` and `key` wins against the other one. The greater ID wins.
+/// Retries have the same ID, and among those the smaller key wins.
 fn beats(mid: Mid, key: Key, other_mid: Mid, other_key: Key) -> bool {
     if bug!(EditByStamp) {
         return key > other_key;
@@ -84,7 +92,10 @@ fn beats(mid: Mid, key: Key, other_mid: Mid, other_key: Key) -> bool {
 }
 
 impl AnnotationRecord {
-    /// Merges an annotation with this key. Returns the events that no longer count.
+    /// Merges an annotation into the record. `key`, `nick` and `kind` are those of `event`.
+    ///
+    /// Returns the events that no longer count, each as its key and the key of the event that
+    /// superseded it. They may include this annotation itself.
     pub fn merge(
         &mut self,
         event: &Event,
@@ -92,79 +103,103 @@ impl AnnotationRecord {
         nick: String,
         kind: AnnotationKind,
     ) -> Vec<Superseded> {
+        // The earliest tombstone supersedes every other annotation, including later tombstones.
+        let is_tombstone = matches!(kind, AnnotationKind::Tombstone { .. });
+        if let Some(tombstone) = self.tombstone {
+            let replaces_tombstone = is_tombstone && key < tombstone;
+            if !replaces_tombstone {
+                return vec![(key, tombstone)];
+            }
+        }
+
         let mid = event.mid;
-        match (kind, self.tombstone) {
-            // The earliest tombstone supersedes every other annotation.
-            (AnnotationKind::Tombstone { .. }, held) if held.is_none_or(|held| key < held) => {
-                self.tombstone = Some(key);
-                self.clear().chain(held).map(|lost| (lost, key)).collect()
+        match kind {
+            AnnotationKind::Tombstone { .. } => {
+                let old_tombstone = self.tombstone.replace(key);
+                let losers = self.take_edit_and_reactions().chain(old_tombstone);
+                losers.map(|loser| (loser, key)).collect()
             }
-            (_, Some(tombstone)) => vec![(key, tombstone)],
-            (AnnotationKind::Reaction { emoji, added }, None) => {
-                self.react(StoredReaction { mid, key, account: event.actor, nick, emoji, added })
+            AnnotationKind::Reaction { emoji, added } => {
+                let account = event.actor;
+                self.merge_reaction(StoredReaction { mid, key, account, nick, emoji, added })
             }
-            (_, None) => self.merge_edit(mid, key),
+            AnnotationKind::Edit { .. } => self.merge_edit(mid, key),
         }
     }
 
+    /// Like [`Self::merge`], for an edit of a message that is not deleted.
     fn merge_edit(&mut self, mid: Mid, key: Key) -> Vec<Superseded> {
-        let mut lost = Vec::new();
+        let mut superseded = Vec::new();
         if let Some((held_mid, held_key)) = self.edit {
             if !beats(mid, key, held_mid, held_key) {
                 return vec![(key, held_key)];
             }
-            lost.push((held_key, key));
+            superseded.push((held_key, key));
         }
 
         self.edit = Some((mid, key));
-        lost
+        superseded
     }
 
-    fn react(&mut self, new: StoredReaction) -> Vec<Superseded> {
+    /// Like [`Self::merge`], for a reaction to a message that is not deleted.
+    fn merge_reaction(&mut self, new: StoredReaction) -> Vec<Superseded> {
         let account = new.account;
         let key = new.key;
-        let is_same = |held: &StoredReaction| {
+        let mut superseded = Vec::new();
+
+        // Only one of a user's changes of the same emoji counts, and only one of their previews.
+        let competes = |held: &StoredReaction| {
             held.account == account && MessageNote::compete(&held.emoji, &new.emoji)
         };
-        let mut lost = Vec::new();
-        if let Some(at) = self.reactions.iter().position(is_same) {
-            let held = &self.reactions[at];
-            if !beats(new.mid, key, held.mid, held.key) {
-                return vec![(key, held.key)];
+        if let Some(index) = self.reactions.iter().position(competes) {
+            let rival = &self.reactions[index];
+            if !beats(new.mid, key, rival.mid, rival.key) {
+                return vec![(key, rival.key)];
             }
-            lost.push((self.reactions.remove(at).key, key));
+            let loser = self.reactions.remove(index);
+            superseded.push((loser.key, key));
         }
 
-        let at = self.reactions.partition_point(|held| (held.mid, held.key) < (new.mid, key));
-        let name = new.emoji.clone();
-        self.reactions.insert(at, new);
+        let index = self.reactions.partition_point(|held| (held.mid, held.key) < (new.mid, key));
+        let emoji = new.emoji.clone();
+        self.reactions.insert(index, new);
 
-        // If the user is over the limit now, their newest reaction supersedes their oldest.
-        let is_rival = |held: &StoredReaction| {
-            held.account == account
-                && (MessageNote::share_limit(&held.emoji, &name) || bug!(ReactionsDisplaceNotes))
-        };
-        let own = || self.reactions.iter().enumerate().filter(|(_, held)| is_rival(held));
-        if let Some((oldest, _)) = own().rev().nth(EMOJI_PER_USER_MAX)
-            && let Some(newest) = own().next_back().map(|(_, held)| held.key)
-        {
-            lost.push((self.reactions.remove(oldest).key, newest));
-        }
-        lost
+        superseded.extend(self.drop_reaction_over_limit(account, &emoji));
+        superseded
     }
 
-    /// Removes the edit and the reactions, and returns their events.
-    fn clear(&mut self) -> impl Iterator<Item = Key> + use<> {
+    /// Drops a user's oldest reaction if adding `emoji` has taken them over [`EMOJI_PER_USER_MAX`].
+    /// Their newest reaction then counts as the one that superseded it.
+    fn drop_reaction_over_limit(&mut self, account: AccountId, emoji: &str) -> Option<Superseded> {
+        let shares_limit = |held: &StoredReaction| {
+            held.account == account
+                && (MessageNote::share_limit(&held.emoji, emoji) || bug!(ReactionsDisplaceNotes))
+        };
+        let mut newest_first =
+            self.reactions.iter().enumerate().rev().filter(|(_, held)| shares_limit(held));
+
+        let (_, newest) = newest_first.next()?;
+        let newest_key = newest.key;
+        // Skip the other reactions that are within the limit.
+        let (excess_index, _) = newest_first.nth(EMOJI_PER_USER_MAX - 1)?;
+
+        let dropped = self.reactions.remove(excess_index);
+        Some((dropped.key, newest_key))
+    }
+
+    /// Removes the edit and the reactions, and returns the keys of their events.
+    fn take_edit_and_reactions(&mut self) -> impl Iterator<Item = Key> + use<> {
         let reactions = std::mem::take(&mut self.reactions).into_iter().map(|held| held.key);
         reactions.chain(self.edit.take().map(|(_, key)| key))
     }
 
-    /// Adds the access changes that the event with this key names.
-    fn require(&mut self, key: Key, access: &[EventId]) {
-        for change in access {
-            let (by, all) = self.access.get_or_insert_with(|| (key, Vector::new()));
-            if all.raise(change.log, change.seq) {
-                *by = key;
+    /// Adds to [`Self::access`] the changes of access that the event at `key` depends on.
+    fn add_access_changes(&mut self, key: Key, changes: &[EventId]) {
+        for change in changes {
+            let (last_added_by, required) = self.access.get_or_insert_with(|| (key, Vector::new()));
+            let has_grown = required.raise(change.log, change.seq);
+            if has_grown {
+                *last_added_by = key;
             }
         }
     }
@@ -175,7 +210,7 @@ pub struct AnnotationReader<'a, S> {
     store: &'a S,
     /// The records that the batch changes.
     changed: BTreeMap<Identity, AnnotationRecord>,
-    /// The batch's edits.
+    /// The batch's edit events, which can't be read from disk yet.
     edits: BTreeMap<Key, Arc<Event>>,
     /// The accounts looked up so far, with the event that erased each, if any.
     erased: BTreeMap<AccountId, Option<Key>>,
@@ -200,6 +235,7 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
         Self { voters_named: VOTERS_NAMED, ..self }
     }
 
+    /// A message's record including the batch's changes, or `None` if it has none.
     fn record(&self, message: &Identity) -> Result<Option<AnnotationRecord>, S::Error> {
         match self.changed.get(message) {
             Some(record) => Ok(Some(record.clone())),
@@ -207,18 +243,20 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
         }
     }
 
-    /// The event that deleted all of an account's messages.
+    /// The key of the event that erased an account, or `None` if the account is not erased.
     pub(super) fn erasure(&mut self, account: AccountId) -> Result<Option<Key>, S::Error> {
         let entry = match self.erased.entry(account) {
             btree_map::Entry::Occupied(known) => return Ok(*known.get()),
             btree_map::Entry::Vacant(entry) => entry,
         };
+
         let register = RegisterKey::Feature(ERASED_ACCOUNT, RoomId::cluster(), account.bits());
         let erasure = self.store.register(&register)?.as_ref().and_then(Register::winner);
         Ok(*entry.insert(erasure))
     }
 
-    /// The event that deleted a message, alone or with its author's account.
+    /// The key of the event that deleted a message, alone or with its author's account. `None` if
+    /// the message is not deleted.
     ///
     /// # Errors
     /// The read failed.
@@ -242,14 +280,14 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
 
         let replies = self.count_replies(&record)?;
         let edit = match record.edit {
-            Some((_, key)) => self.edit(key)?,
+            Some((_, key)) => self.read_edit(key)?,
             None => None,
         };
-        let reactions = self.reactions(&record.reactions)?;
+        let reactions = self.group_reactions(&record.reactions)?;
         let notes = self.notes(&record.reactions, edit.as_ref())?;
-        let access = record.access.map(|(by, changes)| {
+        let access = record.access.map(|(last_added_by, changes)| {
             let ids = changes.iter().map(|(log, seq)| EventId { log, seq }).collect();
-            (by, ids)
+            (last_added_by, ids)
         });
 
         let fields =
@@ -279,7 +317,8 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
         Ok(self.record(message)?.unwrap_or_default().replies.into_keys().collect())
     }
 
-    fn edit(&self, key: Key) -> Result<Option<Edit>, S::Error> {
+    /// Reads the edit event at `key`, from the batch or from disk.
+    fn read_edit(&self, key: Key) -> Result<Option<Edit>, S::Error> {
         let event = match self.edits.get(&key) {
             Some(event) => Some(Arc::clone(event)),
             None => entry_at(self.store, key)?.map(|entry| entry.event),
@@ -287,9 +326,11 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
         Ok(event.and_then(|event| event.edit()))
     }
 
-    /// Groups reactions by emoji. Servers that could not reach each other may have accepted too many
-    /// different emoji, so only the earliest are shown. Acknowledgements are always shown.
-    fn reactions(&mut self, stored: &[StoredReaction]) -> Result<Vec<Reaction>, S::Error> {
+    /// Groups the current reactions by emoji, each with the users who chose it.
+    ///
+    /// Servers that could not reach each other may have accepted too many different emoji, so only
+    /// the earliest are shown. The emoji that acknowledges an urgent message is always shown.
+    fn group_reactions(&mut self, stored: &[StoredReaction]) -> Result<Vec<Reaction>, S::Error> {
         let mut groups: Vec<(&str, Vec<(AccountId, &str)>)> = Vec::new();
         for reaction in stored {
             // Votes and link previews are stored as reactions too.
@@ -311,8 +352,11 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
         Ok(groups.into_iter().map(|(emoji, users)| Reaction::new(emoji, users)).collect())
     }
 
-    /// A message or an update in its current state. A deleted message becomes an update, which has
-    /// no identity.
+    /// Applies a message's current annotations to a timeline entry, which is the message itself or
+    /// an *update* that tells clients about a change to it. Other entries are returned unchanged.
+    ///
+    /// A deleted message becomes the update that reports its deletion, so it has no identity any
+    /// more.
     ///
     /// # Errors
     /// The read failed.
@@ -324,7 +368,8 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
         })
     }
 
-    /// A message as it was sent, or the update that reports its deletion.
+    /// Finds a message or a change by its identity, as it was sent. For a deleted message, it
+    /// returns the update that reports the deletion. `None` means that the disk doesn't have it.
     pub(super) fn find(&mut self, message: &Identity) -> Result<Option<Line>, S::Error> {
         if !message.is_of_change()
             && let Some(key) = self.deletion(message)?

@@ -1,8 +1,14 @@
-//! Plans the rows that annotations and replies write.
+//! Plans the rows that annotations and replies write, and handles the deletion of messages.
 //!
-//! A deleted message leaves its timeline at once. Its events, edits and reactions are queued with
-//! the event that deleted them, and compaction erases them once that is replicated. The queue is
-//! derived from the logs, so a restore or a repair rebuilds it.
+//! A batch merges each annotation and reply into its message's [`AnnotationRecord`] in memory, and
+//! writes the changed records at its end.
+//!
+//! A deleted message leaves its timeline at once. Its events, edits and reactions are *superseded*:
+//! they are added to the compaction queue, and erased once the event that deleted them is
+//! replicated. The queue is derived from the logs, so a restore or a repair rebuilds it.
+//!
+//! An *erased* account is one that was deleted with all its messages and reactions. Finding those
+//! takes a scan of all messages, which compaction runs in steps.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,25 +29,27 @@ use crate::store::{Entry, Row, StoreReader, Successor, SweepAfter, is_before_cut
 const ACCOUNT_STEP: usize = 2048;
 
 impl<S: StoreReader> WriteBatch<'_, S> {
-    /// A message's record, which is written with this batch.
+    /// Returns a message's record for changing, and creates it if necessary. The record is written
+    /// with this batch, and the message's new state is reported in the batch's results.
     fn record_mut(&mut self, message: Identity) -> Result<&mut AnnotationRecord, S::Error> {
         if !self.annotations.changed.contains_key(&message) {
-            let held = self.store.annotations(&message)?;
-            if held.is_none() {
+            let stored = self.store.annotations(&message)?;
+            if stored.is_none() {
+                // The message may never arrive. The retention sweep must still find this record.
                 self.index_for_sweep(message)?;
             }
-            self.annotations.changed.insert(message, held.unwrap_or_default());
+            self.annotations.changed.insert(message, stored.unwrap_or_default());
         }
         self.annotated.insert(message);
         Ok(self.annotations.changed.entry(message).or_default())
     }
 
-    /// Queues an event to be erased once the event `by` is replicated.
-    pub(in crate::store) fn supersede(&mut self, lost: Key, by: Key) {
-        self.superseded.insert(lost, Some(Successor::Event(by.event())));
+    /// Queues the event `loser` to be erased once the event `winner` is replicated.
+    pub(in crate::store) fn supersede(&mut self, loser: Key, winner: Key) {
+        self.superseded.insert(loser, Some(Successor::Event(winner.event())));
     }
 
-    /// The event that made a message expire.
+    /// If a message has expired, the key of the event that set its room's retention cutoff.
     pub(in crate::store) fn expiry(&mut self, message: &Identity) -> Result<Option<Key>, S::Error> {
         Ok(match self.register(RegisterKey::Floor(message.room))? {
             Some(Register::Floor { ms, key }) if is_before_cutoff(message.mid, *ms) => Some(*key),
@@ -49,7 +57,8 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         })
     }
 
-    /// Queues a copy of a deleted message to be erased, and returns whether the message is deleted.
+    /// Checks whether a message that arrives with `key` has already been deleted. If so, it queues
+    /// the event to be erased and returns `true`.
     pub(in crate::store) fn discard_if_deleted(
         &mut self,
         message: Identity,
@@ -58,13 +67,19 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         let record = self.annotations.record(&message)?;
         let tombstone = record.as_ref().and_then(|record| record.tombstone);
         let deletion = tombstone.or(self.annotations.erasure(message.account)?);
+
+        // The message's annotations may have arrived before it, so report its state.
         if record.is_some() || deletion.is_some() {
             self.annotated.insert(message);
         }
 
-        let deletion = deletion.filter(|_| !bug!(ResendUndeletes));
-        deletion.into_iter().for_each(|by| self.supersede(key, by));
-        Ok(deletion.is_some())
+        if let Some(deletion) = deletion
+            && !bug!(ResendUndeletes)
+        {
+            self.supersede(key, deletion);
+            return Ok(true);
+        }
+        Ok(false)
     }
 
     /// Merges an event into its message's record, if it is an annotation.
@@ -73,20 +88,22 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         let Some((message, nick, annotation)) = event.annotation() else { return Ok(()) };
         let key = event.key(entry.log.origin);
         let is_tombstone = matches!(annotation.kind, AnnotationKind::Tombstone { .. });
+
+        // Deleting a reply also changes the number of replies of the thread's first message.
         if let AnnotationKind::Tombstone { root: Some(root) } = annotation.kind {
             self.annotated.insert(root.in_room(message.room));
         }
 
-        let mut obsolete = self.expiry(&message)?.filter(|_| !bug!(LateAnnotationStays));
+        // An annotation of an expired message is obsolete when it arrives. So is an edit or a
+        // reaction if its author, or the message's author, is erased.
+        let mut made_obsolete_by = self.expiry(&message)?.filter(|_| !bug!(LateAnnotationStays));
         if !is_tombstone {
-            let erasures = [message.account, event.actor].map(|who| self.annotations.erasure(who));
-            for erasure in erasures {
-                obsolete = obsolete.or(erasure?);
-            }
+            let message_author_erasure = self.annotations.erasure(message.account);
+            let actor_erasure = self.annotations.erasure(event.actor);
+            made_obsolete_by = made_obsolete_by.or(message_author_erasure?).or(actor_erasure?);
         }
-
-        if let Some(by) = obsolete {
-            self.supersede(key, by);
+        if let Some(cause) = made_obsolete_by {
+            self.supersede(key, cause);
             return Ok(());
         }
 
@@ -95,28 +112,35 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         }
 
         let record = self.record_mut(message)?;
-        record.require(key, &annotation.access);
-        for (lost, by) in record.merge(event, key, nick, annotation.kind) {
-            self.supersede(lost, by);
+        record.add_access_changes(key, &annotation.access);
+        let superseded = record.merge(event, key, nick, annotation.kind);
+        for (loser, winner) in superseded {
+            self.supersede(loser, winner);
         }
+
         if is_tombstone {
             self.remove_message(message, key)?;
         }
         Ok(())
     }
 
-    /// Removes a message from its timeline, and queues all its events.
-    fn remove_message(&mut self, message: Identity, by: Key) -> Result<(), S::Error> {
-        let (keys, first) = self.take_keys(message)?;
+    /// Removes a message from its timeline, and queues all its events to be erased. It has several
+    /// if it was resent. `deletion` is the key of the event that deleted it.
+    fn remove_message(&mut self, message: Identity, deletion: Key) -> Result<(), S::Error> {
+        let (keys, first_event) = self.take_keys(message)?;
         self.forget_activity_about(message);
-        if let (Some(key), Some(event)) = (keys.first(), first) {
-            self.leave_timeline(*key, &event)?;
+        if let (Some(first_key), Some(event)) = (keys.first(), first_event) {
+            self.leave_timeline(*first_key, &event)?;
         }
-        keys.into_iter().for_each(|key| self.supersede(key, by));
+
+        for key in keys {
+            self.supersede(key, deletion);
+        }
         Ok(())
     }
 
-    /// Adds a reply to its thread or removes it. A thread is a timeline of its own, without a checksum.
+    /// Adds a reply to its thread, or removes it if `is_added` is false. A thread is a timeline of
+    /// its own, without a checksum. The record of its first message, the root, counts the replies.
     pub(in crate::store) fn update_thread(
         &mut self,
         key: Key,
@@ -127,12 +151,14 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         let root = reply.root.in_room(event.room);
         let row = if is_added { Row::AddToTimeline } else { Row::RemoveFromTimeline };
         self.rows.push(row(RoomId::thread(&root), key));
+
+        // An expired root has no record any more, and must not get a new one.
         if self.expiry(&root)?.is_some() {
             return Ok(());
         }
 
         let record = self.record_mut(root)?;
-        record.require(key, &event.trailing_fields().access);
+        record.add_access_changes(key, &event.trailing_fields().access);
         let count = record.replies.entry(event.actor).or_default();
         *count = count.saturating_add_signed(if is_added { 1 } else { -1 });
         record.replies.retain(|_, count| *count > 0);
@@ -146,67 +172,100 @@ impl<S: StoreReader> WriteBatch<'_, S> {
     ) -> Result<(), S::Error> {
         let Some(mut record) = self.store.annotations(&message)? else { return Ok(()) };
         self.rows.push(Row::ForgetAnnotations(message));
-        record.clear().chain(record.tombstone).try_for_each(|key| self.erase(key))
+        for key in record.take_edit_and_reactions().chain(record.tombstone) {
+            self.erase(key)?;
+        }
+        Ok(())
     }
 
-    /// Starts erasing an account's messages and reactions, which are hidden from now on.
-    pub(in crate::store) fn on_account_erased(&mut self, account: AccountId, by: Key) {
-        self.annotations.erased.insert(account, Some(by));
-        self.superseded.insert(by, Some(Successor::Account(account, None)));
+    /// Hides an account's messages and reactions from now on, and queues the job that removes them.
+    /// `erasure` is the key of the event that erases the account.
+    pub(in crate::store) fn on_account_erased(&mut self, account: AccountId, erasure: Key) {
+        self.annotations.erased.insert(account, Some(erasure));
+
+        let from_start: SweepAfter = None;
+        self.superseded.insert(erasure, Some(Successor::Account(account, from_start)));
     }
 
-    /// Queues some of an erased account's messages and reactions. Returns where to continue, or
-    /// `None` at the end.
+    /// Runs one step of the job that [`Self::on_account_erased`] has queued. It scans the next
+    /// messages after `after`, and removes the account's own messages and its reactions to others.
+    /// Returns the `after` of the next step, or `None` if the scan is complete.
     pub(in crate::store) fn erase_account(
         &mut self,
         account: AccountId,
-        by: Key,
+        erasure: Key,
         after: SweepAfter,
     ) -> Result<SweepAfter, S::Error> {
         let found = self.store.identities(after.as_ref(), u64::MAX, ACCOUNT_STEP)?;
         for (message, _) in found.iter().filter(|(identity, _)| !identity.is_of_change()) {
-            let is_own = message.account == account;
-            let record = self.annotations.record(message)?;
-            let has_reacted = (record.iter().flat_map(|record| &record.reactions))
-                .any(|reaction| reaction.account == account);
-
-            // The retention sweep erases expired messages.
-            if !(is_own || has_reacted) || self.expiry(message)?.is_some() {
-                continue;
-            }
-
-            if is_own {
-                self.remove_message(*message, by)?;
-            }
-
-            if record.is_some() {
-                let record = self.record_mut(*message)?;
-                let lost: Vec<Key> = if is_own {
-                    record.clear().collect()
-                } else {
-                    let own = record.reactions.extract_if(.., |held| held.account == account);
-                    own.map(|held| held.key).collect()
-                };
-                lost.into_iter().for_each(|key| self.supersede(key, by));
-            }
+            self.erase_account_from(*message, account, erasure)?;
         }
-        Ok(found.last().map(|(identity, _)| *identity).filter(|_| found.len() == ACCOUNT_STEP))
+
+        if found.len() != ACCOUNT_STEP {
+            return Ok(None);
+        }
+        Ok(found.last().map(|(identity, _)| *identity))
     }
 
-    /// The state of the messages that the batch's events concern. Call it after the last event.
+    /// Removes a message with its edit and reactions if the erased account wrote it. Otherwise it
+    /// removes only that account's reactions. The removed events are queued to be erased.
+    fn erase_account_from(
+        &mut self,
+        message: Identity,
+        account: AccountId,
+        erasure: Key,
+    ) -> Result<(), S::Error> {
+        let is_author = message.account == account;
+        let record = self.annotations.record(&message)?;
+        let has_reacted = record.as_ref().is_some_and(|record| {
+            record.reactions.iter().any(|reaction| reaction.account == account)
+        });
+        if !is_author && !has_reacted {
+            return Ok(());
+        }
+
+        // An expired message is left to the retention sweep.
+        if self.expiry(&message)?.is_some() {
+            return Ok(());
+        }
+
+        if is_author {
+            self.remove_message(message, erasure)?;
+        }
+
+        if record.is_some() {
+            let record = self.record_mut(message)?;
+            let removed_keys: Vec<Key> = if is_author {
+                record.take_edit_and_reactions().collect()
+            } else {
+                let own = record.reactions.extract_if(.., |reaction| reaction.account == account);
+                own.map(|reaction| reaction.key).collect()
+            };
+            for key in removed_keys {
+                self.supersede(key, erasure);
+            }
+        }
+        Ok(())
+    }
+
+    /// The new state of the annotated messages that the batch's events concern, for the batch's
+    /// results. Call it once, after the last event.
     pub(in crate::store) fn annotated_messages(
         &mut self,
     ) -> Result<BTreeMap<Identity, Annotations>, S::Error> {
-        let mut all = BTreeMap::new();
+        let mut states = BTreeMap::new();
         for message in std::mem::take(&mut self.annotated) {
-            all.extend(self.annotations.annotations(&message)?.map(|state| (message, state)));
+            if let Some(state) = self.annotations.annotations(&message)? {
+                states.insert(message, state);
+            }
         }
-        Ok(all)
+        Ok(states)
     }
 
     /// Adds the rows of the changed records.
     pub(in crate::store) fn write_annotations(&mut self) {
         let changed = std::mem::take(&mut self.annotations.changed);
-        self.rows.extend(changed.into_iter().map(|(of, record)| Row::Annotations(of, record)));
+        self.rows
+            .extend(changed.into_iter().map(|(message, record)| Row::Annotations(message, record)));
     }
 }
