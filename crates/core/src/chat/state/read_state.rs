@@ -214,7 +214,7 @@ mod tests {
         read.compact();
         assert_eq!(read, seen(newest));
         assert!(
-            registers::read_state(RoomId::new(1), AccountId::new(1)).change(&all).encode().len()
+            registers::read_state(RoomId::new(1), AccountId::new(1)).change(&read).encode().len()
                 < BODY_BYTES_MAX
         );
     }

@@ -165,9 +165,10 @@ impl<'a> Message<'a> {
         }
 
         // The message may have passed the room's retention limit, or been erased with its author.
-        if (!is_retained(event, context.state.cutoff_ms(event.room)) && !bug!(PushExpired))
-            || (context.state.is_account_erased(event.actor) && !bug!(PushDeleted))
-        {
+        if !is_retained(event, context.state.cutoff_ms(event.room)) && !bug!(PushExpired) {
+            return None;
+        }
+        if context.state.is_account_erased(event.actor) && !bug!(PushDeleted) {
             return None;
         }
 
