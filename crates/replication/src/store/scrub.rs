@@ -1,12 +1,14 @@
-//! Scrubbing: verifies the logs against their hash chains and the timelines against their
-//! checksums.
+//! Scrubbing: reads everything that a server has stored, to find damage that nobody has met yet.
 //!
-//! Bit rot shows only when data is read. A scrub reads the whole disk in bounded steps, so that it
-//! does not block other work. Each step is one [`crate::store::Query`].
+//! A scrub runs in bounded *steps*, so that it does not block other work. Each step is one
+//! [`crate::store::Query`], which takes a [`ScrubPosition`] and returns the next. This file
+//! verifies every log against its hash chain, and then every room's timeline against its checksum.
+//! The runtime goes on to the database engine's own files and to the files attached to messages.
 //!
-//! A timeline changes while it is scrubbed. Since the scan goes from oldest to newest, most new
-//! entries land ahead of it and are also in the checksum that the last step reads. The caller knows
-//! about entries that landed elsewhere, and rescans such a room ([`ChecksumMismatch`]).
+//! A timeline may change between steps. The scan goes from oldest to newest, so most new entries
+//! land ahead of it. They are then both scanned and included in the stored checksum, which is read
+//! last. But an entry that is added or removed behind the scan causes a [`ChecksumMismatch`]
+//! without any damage. The caller knows whether that has happened, and then scans the room again.
 
 use std::sync::Arc;
 
@@ -16,6 +18,7 @@ use chatty_protocol::types::id::{Log, RoomId};
 use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
 
+use crate::store::execute_query::entry_at;
 use crate::store::timeline::Timeline;
 use crate::store::{ChainVerifier, RoomChecksum, StoreReader, entry_hash};
 
@@ -23,19 +26,24 @@ use crate::store::{ChainVerifier, RoomChecksum, StoreReader, entry_hash};
 pub const STEP_BYTES: usize = 256 * 1024;
 /// The maximum number of timeline keys looked up in one step.
 pub const STEP_KEYS: usize = 1024;
+/// The sequence number of a log's first event.
+const FIRST_SEQ: u64 = 1;
 
-/// The position of a scrub.
+/// Where the next step of a scrub begins.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ScrubPosition {
-    /// Before this event of a log, with the preceding chain value.
+    /// In a log. The fields are the log, the sequence number of the next event to verify, and the
+    /// chain up to the event before it.
     Log(Log, u64, u64),
-    /// In a timeline.
+    /// In a room's timeline.
     Room(RoomPosition),
-    /// Before this keyspace and table of the database engine. A store that has such files continues
-    /// with them after the last timeline.
+    /// In the database engine's table files. The fields are the lowest keyspace ID and table number
+    /// that are not checked yet. A store that has such files performs these steps itself, after the
+    /// last timeline.
     Table(u64, u64),
-    /// In a message's file, after this many of its parts. Files are outside the database, so the driver
-    /// performs these steps. Damage does not end the scrub, because the file is simply fetched again.
+    /// In an attached file. The fields are its message, and the number of its parts that are
+    /// already checked. These files are outside the database, so the driver performs these steps.
+    /// Damage does not end the scrub, because the file is simply fetched again.
     File(Identity, usize),
 }
 
@@ -44,9 +52,9 @@ pub enum ScrubPosition {
 pub struct RoomPosition {
     /// The room.
     pub room: RoomId,
-    /// The last entry read.
+    /// The key of the last entry read so far.
     pub after: Key,
-    /// The checksum of the entries read.
+    /// The checksum of the entries read so far.
     pub found: RoomChecksum,
 }
 
@@ -62,11 +70,12 @@ impl RoomPosition {
 pub struct ScrubStep {
     /// Where to resume, or `None` if the scrub is complete.
     pub next: Option<ScrubPosition>,
-    /// How many events were verified.
+    /// How many events of a log this step has verified.
     pub events: u64,
     /// A description of the damage found, which ends the scrub.
     pub damage: Option<String>,
-    /// Set if a room was completed and its entries do not match its checksum.
+    /// Set if this step reached the end of a room, and the room's entries do not match its
+    /// checksum.
     pub mismatch: Option<ChecksumMismatch>,
 }
 
@@ -76,7 +85,7 @@ pub struct ScrubStep {
 pub struct ChecksumMismatch {
     /// The room.
     pub room: RoomId,
-    /// Its last entry.
+    /// The key of the last entry that the scan read.
     pub last: Key,
     /// A description of the mismatch.
     pub why: String,
@@ -85,25 +94,32 @@ pub struct ChecksumMismatch {
 impl ScrubStep {
     /// The problem found, assuming that nothing was written since the scrub started.
     pub fn problem(&self) -> Option<&str> {
-        let miscount = self.mismatch.as_ref().map(|miscount| &miscount.why);
-        self.damage.as_ref().or(miscount).map(String::as_str)
+        let mismatch = self.mismatch.as_ref().map(|mismatch| &mismatch.why);
+        self.damage.as_ref().or(mismatch).map(String::as_str)
     }
 }
 
-/// The starting position for a scrub of the events in `within`.
+/// The first position of a scrub, or `None` if there is nothing to verify. `within` has the number
+/// of events to verify in each log, and `rooms` lists all rooms with messages in ascending order.
 pub fn start(within: &Vector, rooms: &[RoomId]) -> Option<ScrubPosition> {
-    let log = within.iter().find(|(_, upto)| *upto > 0);
-    log.map(|(log, _)| ScrubPosition::Log(log, 1, CHAIN_START)).or_else(|| first_room(rooms))
+    match within.iter().find(|(_, event_count)| *event_count > 0) {
+        Some((log, _)) => Some(start_of_log(log)),
+        None => start_of_first_room(rooms),
+    }
 }
 
-fn first_room(rooms: &[RoomId]) -> Option<ScrubPosition> {
+fn start_of_log(log: Log) -> ScrubPosition {
+    ScrubPosition::Log(log, FIRST_SEQ, CHAIN_START)
+}
+
+fn start_of_first_room(rooms: &[RoomId]) -> Option<ScrubPosition> {
     rooms.first().map(|room| ScrubPosition::Room(RoomPosition::start_of(*room)))
 }
 
-/// Runs the step at `at`. `rooms` lists all rooms with messages in ascending order.
+/// Runs the step that begins at `at`. `within` and `rooms` are those that were passed to [`start`].
 ///
 /// # Errors
-/// Damage that the disk itself detects.
+/// A read failed, for example because the database itself detected damage.
 pub fn step<S: StoreReader>(
     store: &S,
     at: &ScrubPosition,
@@ -111,89 +127,109 @@ pub fn step<S: StoreReader>(
     rooms: &[RoomId],
 ) -> Result<ScrubStep, S::Error> {
     match at {
-        ScrubPosition::Log(log, from, chain) => log_step(store, *log, *from, *chain, within, rooms),
-        ScrubPosition::Room(at) => room_step(store, *at, rooms),
+        ScrubPosition::Log(log, next_seq, chain) => {
+            let verifier = ChainVerifier { next: *next_seq, chain: *chain };
+            log_step(store, *log, verifier, within, rooms)
+        }
+        ScrubPosition::Room(position) => room_step(store, *position, rooms),
+        // A runtime that has such files performs these steps without calling this function.
         ScrubPosition::Table(..) | ScrubPosition::File(..) => Ok(ScrubStep::default()),
     }
 }
 
+/// Verifies about [`STEP_BYTES`] of a log, starting with the event that `verifier` expects next.
 fn log_step<S: StoreReader>(
     store: &S,
     log: Log,
-    from: u64,
-    chain: u64,
+    mut verifier: ChainVerifier,
     within: &Arc<Vector>,
     rooms: &[RoomId],
 ) -> Result<ScrubStep, S::Error> {
-    let upto = within.upto(log);
-    let entries = store.events(log, from, upto, STEP_BYTES)?;
-    let mut piece = ScrubStep::default();
-    let mut walk = ChainVerifier { next: from, chain };
+    let first_seq = verifier.next;
+    let last_seq = within.upto(log);
+    let entries = store.events(log, first_seq, last_seq, STEP_BYTES)?;
+
+    let mut result = ScrubStep::default();
     for entry in &entries {
-        if !walk.verify(entry) && !bug!(BlindScrub) {
-            let seq = walk.next;
-            piece.damage = Some(format!("event {seq} of log {log} is corrupt"));
-            return Ok(piece);
+        // The verifier advances only past an intact event.
+        let is_intact = verifier.verify(entry);
+        if !is_intact && !bug!(BlindScrub) {
+            let seq = verifier.next;
+            result.damage = Some(format!("event {seq} of log {log} is corrupt"));
+            return Ok(result);
         }
-        piece.events += 1;
+        result.events += 1;
     }
 
-    let next = from.saturating_add(piece.events);
+    let next_seq = first_seq.saturating_add(result.events);
     if entries.is_empty() {
-        piece.damage = Some(format!("event {next} of log {log} is missing, it holds {upto}"));
-        return Ok(piece);
+        result.damage =
+            Some(format!("event {next_seq} of log {log} is missing, it holds {last_seq}"));
+        return Ok(result);
     }
 
-    piece.next = if next <= upto {
-        Some(ScrubPosition::Log(log, next, walk.chain))
+    result.next = if next_seq <= last_seq {
+        Some(ScrubPosition::Log(log, next_seq, verifier.chain))
     } else {
-        let after = within.iter().find(|(other, held)| *other > log && *held > 0);
-        let log = after.map(|(log, _)| ScrubPosition::Log(log, 1, CHAIN_START));
-        log.or_else(|| first_room(rooms))
+        position_after_log(log, within, rooms)
     };
-    Ok(piece)
+    Ok(result)
 }
 
+/// Where a scrub continues after a whole log: at the next log with events, or else at the rooms.
+fn position_after_log(log: Log, within: &Vector, rooms: &[RoomId]) -> Option<ScrubPosition> {
+    match within.iter().find(|(other, event_count)| *other > log && *event_count > 0) {
+        Some((next_log, _)) => Some(start_of_log(next_log)),
+        None => start_of_first_room(rooms),
+    }
+}
+
+/// Adds the next entries of a room's timeline to a checksum. At the end of the timeline, compares
+/// that checksum with the stored one.
 fn room_step<S: StoreReader>(
     store: &S,
-    at: RoomPosition,
+    position: RoomPosition,
     rooms: &[RoomId],
 ) -> Result<ScrubStep, S::Error> {
-    let RoomPosition { room, mut after, mut found } = at;
-    let mut piece = ScrubStep::default();
-    let keys = Timeline::whole(room).after(store, after, STEP_KEYS)?;
-    let mut all = keys.len() < STEP_KEYS;
-    let mut bytes = 0;
+    let RoomPosition { room, after: mut last_key, found: mut scanned_sum } = position;
+    let keys = Timeline::whole(room).after(store, last_key, STEP_KEYS)?;
+
+    let mut result = ScrubStep::default();
+    let mut is_room_finished = keys.len() < STEP_KEYS;
+    let mut bytes_read = 0;
     for key in keys {
-        if bytes >= STEP_BYTES {
-            all = false;
+        if bytes_read >= STEP_BYTES {
+            is_room_finished = false;
             break;
         }
 
-        let entries = store.events(key.event().log, key.seq, key.seq, 1)?;
-        let Some(entry) = entries.first().filter(|entry| entry.event.key(key.origin) == key) else {
-            piece.damage = Some(format!("room {room} has no event for its timeline entry {key}"));
-            return Ok(piece);
+        // The lookup goes by log and sequence number, so the timestamp still has to be compared.
+        let Some(entry) = entry_at(store, key)?.filter(|entry| entry.key() == key) else {
+            result.damage = Some(format!("room {room} has no event for its timeline entry {key}"));
+            return Ok(result);
         };
 
-        found.add(entry_hash(key, &entry.event));
-        bytes += entry.event.cost();
-        after = key;
+        scanned_sum.add(entry_hash(key, &entry.event));
+        bytes_read += entry.event.cost();
+        last_key = key;
     }
 
-    if !all {
-        piece.next = Some(ScrubPosition::Room(RoomPosition { room, after, found }));
-        return Ok(piece);
+    if !is_room_finished {
+        let next = RoomPosition { room, after: last_key, found: scanned_sum };
+        result.next = Some(ScrubPosition::Room(next));
+        return Ok(result);
     }
 
-    let sum = store.sum(room)?;
-    if sum != found && !bug!(BlindScrub) {
+    let stored_sum = store.sum(room)?;
+    if stored_sum != scanned_sum && !bug!(BlindScrub) {
         let reason = format!(
             "room {room} has {} timeline entries, but its summary says {}; or one of them differs",
-            found.messages, sum.messages
+            scanned_sum.messages, stored_sum.messages
         );
-        piece.mismatch = Some(ChecksumMismatch { room, last: after, why: reason });
+        result.mismatch = Some(ChecksumMismatch { room, last: last_key, why: reason });
     }
-    piece.next = first_room(&rooms[rooms.partition_point(|other| *other <= room)..]);
-    Ok(piece)
+
+    let finished_rooms = rooms.partition_point(|other| *other <= room);
+    result.next = start_of_first_room(&rooms[finished_rooms..]);
+    Ok(result)
 }

@@ -1,11 +1,22 @@
-//! Plans the rows that a batch writes: its events, everything derived from them, and the erasure of
-//! expired data.
+//! Works out the rows that a [`Batch`] writes: its events, everything derived from them, and the
+//! erasure of old data. The database and the simulator's disk call [`plan`], and then write the
+//! rows.
 //!
-//! Planning only reads the store. A [`WriteBatch`] keeps the changes so far in memory, so that later events of the batch
-//! see the effects of earlier ones, and turns them into rows at the end.
+//! Planning only reads the store. A [`WriteBatch`] keeps the changes so far in memory, so that
+//! later events of the batch see the effects of earlier ones, and turns them into rows at the end.
+//! It has further methods in the files on annotations, Activity, auditing, deleted accounts and
+//! compaction.
 //!
-//! A message that was resent to another server has several events with the same identity. The event with the smallest
-//! key is the one in the timeline, and the others are its *aliases*.
+//! - A message's *identity* is its room, author and ID. The *identity index* maps it to the keys of
+//!   its events. Audit records and changes, such as a new topic, have identities there too.
+//! - A message that was resent to another server has several events. The one with the smallest key
+//!   is in the timeline, and the others are its *aliases*.
+//! - To *erase* an event is to replace it with a stub that has only its hash, so that the log's
+//!   chain can still be verified. That is done only once the event that made it obsolete is
+//!   replicated.
+//! - The *sweep* goes through the identity index and erases expired messages. *Compaction* goes
+//!   through a queue of *superseded* events, such as old topics and deleted messages, and erases
+//!   them.
 
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::sync::Arc;
@@ -29,31 +40,36 @@ use super::{
 };
 use crate::store::register::{Register, RegisterKey, write_of};
 
-/// The maximum number of keys recorded per message. A sender resends a message only when a server
-/// fails, and no server accepts it twice. If there are more, the smallest are kept.
+/// The maximum number of keys recorded per message. If there are more, the smallest are kept. Few
+/// are needed, because a sender resends a message only when a server fails, and no server accepts
+/// it twice.
 const ALIASES_MAX: usize = 16;
-/// The maximum number of keys recorded per expired message, so that all are erased later. Beyond
-/// that, the content at the greatest keys remains.
+/// The maximum number of keys recorded for an audit record, or for a message that had expired when
+/// it arrived. It is high because the sweep erases only the events whose keys are recorded.
 pub(super) const ERASED_MAX: usize = 256;
 /// How many message identities one batch of a sweep scans.
 const SWEEP_STEP: usize = 256;
-/// A message writes an event, a timeline key, an identity and a checksum.
+/// The number of keys recorded per change. One is enough to recognize a retry.
+const CHANGE_KEYS_MAX: usize = 1;
+/// How many rows are reserved for each event of a batch. A message writes an event, a timeline key,
+/// an identity and a checksum.
 const ROWS_PER_MESSAGE: usize = 4;
 
-/// Returns the rows that a batch writes and its results.
+/// Returns the rows that a batch writes, and the results to report once they are on disk.
 ///
 /// # Errors
 /// Reading the store failed. Nothing must be written then.
 pub fn plan<S: StoreReader>(store: &S, batch: &Batch) -> Result<(Vec<Row>, Committed), S::Error> {
+    let replicated_cutoffs = &batch.floors;
     let mut planned = WriteBatch::new(store, batch.entries.len());
     let mut outcomes = Vec::with_capacity(batch.entries.len());
     for entry in &batch.entries {
-        outcomes.push(planned.add_event(entry, &batch.floors)?);
+        outcomes.push(planned.add_event(entry, replicated_cutoffs)?);
     }
     let annotated = planned.annotated_messages()?;
 
     let swept = match batch.sweep {
-        Some(after) => Some(planned.sweep(after, &batch.floors)?),
+        Some(after) => Some(planned.sweep(after, replicated_cutoffs)?),
         None => None,
     };
     let compacted = match &batch.compact {
@@ -70,16 +86,19 @@ pub fn plan<S: StoreReader>(store: &S, batch: &Batch) -> Result<(Vec<Row>, Commi
     Ok((rows, committed))
 }
 
-/// Adds the rows that don't come from events: what this server knows about its peers, its own disk and the time.
+/// Adds the rows that don't come from events: what this server knows about its peers, its own disk
+/// and the time.
 fn add_server_rows<S: StoreReader>(
     store: &S,
     batch: &Batch,
     rows: &mut Vec<Row>,
 ) -> Result<(), S::Error> {
+    // How many events of each log the other servers have on their disks.
     rows.extend(batch.disks.iter().map(|(server, log, upto)| Row::Disk(*server, *log, *upto)));
 
     for holder in &batch.slots {
-        // When another disk takes over a server name, the event counts of the replaced disk are dropped.
+        // `slot` is a server name, and `server` identifies the disk that has it. When another disk
+        // takes over the name, the event counts of the replaced disk are dropped.
         if let Some(old) = store.slot(&holder.slot)?
             && old.server != holder.server
         {
@@ -102,37 +121,60 @@ fn is_expired(cutoffs: &RetentionCutoffs, event: &Event) -> bool {
     cutoffs.get(&event.room).is_some_and(|cutoff| is_before_cutoff(event.mid, *cutoff))
 }
 
-/// The same entry, with its event replaced by a stub that has no content.
+/// Returns an entry in its erased form, with a stub in place of its event.
 pub(super) fn void(entry: &Entry) -> Entry {
     Entry { event: Arc::new(entry.event.void()), ..entry.clone() }
 }
 
-/// An identity that sorts by its message ID first. An ID begins with its time, so a new message goes to the end of a map.
+/// An identity that sorts by its message ID first. An ID begins with its time, so a new message
+/// goes to the end of a map.
 type ByMid = (Mid, Identity);
 
-/// A message's keys in ascending order, and the event at the first key.
+/// A message's keys in ascending order, and the event at the first key. They are empty and `None`
+/// if the message is not stored.
 pub(super) type HeldKeys = (Vec<Key>, Option<Arc<Event>>);
+
+/// What a batch writes to the identity index for one identity.
+struct IndexedIdentity {
+    /// The keys of the events with this identity, in ascending order.
+    keys: Vec<Key>,
+    /// One of those events. For a message in a timeline, it is the event at the first key.
+    event: Arc<Event>,
+}
+
+/// What happens to a message in its room's timeline.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum TimelineChange {
+    Add,
+    Remove,
+}
 
 /// A batch being planned. Its later events see the changes of earlier ones.
 pub(super) struct WriteBatch<'a, S> {
+    /// The store as it was before this batch.
     pub(super) store: &'a S,
+    /// The rows so far. The changes in the other fields are added at the end.
     pub(super) rows: Vec<Row>,
-    /// The keys of messages and changes, with the event at the smallest key.
-    keys: BTreeMap<ByMid, (Vec<Key>, Arc<Event>)>,
+    /// The entries of the identity index that the batch changes.
+    identities: BTreeMap<ByMid, IndexedIdentity>,
     /// The checksums of the rooms whose timelines the batch changes.
     sums: BTreeMap<RoomId, RoomChecksum>,
-    /// The registers including this batch. `None` means that the register does not exist.
+    /// The registers that the batch has read or changed. `None` means that the register does not
+    /// exist.
     registers: BTreeMap<RegisterKey, Option<Register>>,
-    /// Messages that are deleted or have not arrived. They are indexed without keys, so that the
-    /// retention sweep finds their annotations.
+    /// Messages that are deleted or have not arrived. They get an entry without keys in the
+    /// identity index, so that the sweep finds their annotations.
     keyless: BTreeSet<Identity>,
-    /// Changes to the queue of events to erase. `None` removes an entry.
+    /// Changes to the queue of superseded events. `Some` queues the event at a key, and says what
+    /// has made it obsolete. `None` takes it off the queue.
     pub(super) superseded: BTreeMap<Key, Option<Successor>>,
+    /// The messages' edits, reactions and deletions, including those of this batch.
     pub(super) annotations: AnnotationReader<'a, S>,
-    /// The annotated messages that the batch's events concern.
+    /// The messages whose annotations are reported in [`Committed::annotated`].
     pub(super) annotated: BTreeSet<Identity>,
-    /// Changes to the rows of files. `None` removes one.
+    /// Changes to the rows of attached files, by message. `None` removes the row.
     files: BTreeMap<Identity, Option<FileRow>>,
+    /// Changes to the Activity index, which has each user's mentions, threads and flags.
     pub(super) activity: ActivityChanges,
 }
 
@@ -141,7 +183,7 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         Self {
             store,
             rows: Vec::with_capacity(entry_count * ROWS_PER_MESSAGE),
-            keys: BTreeMap::new(),
+            identities: BTreeMap::new(),
             sums: BTreeMap::new(),
             registers: BTreeMap::new(),
             keyless: BTreeSet::new(),
@@ -153,18 +195,18 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         }
     }
 
-    /// Adds an event and everything that is derived from it. `cutoffs` are the retention cutoffs that are replicated.
+    /// Adds an event and everything that is derived from it. Returns its effect on the timeline.
     fn add_event(
         &mut self,
         entry: &Entry,
-        cutoffs: &RetentionCutoffs,
+        replicated_cutoffs: &RetentionCutoffs,
     ) -> Result<Outcome, S::Error> {
         let outcome = self.index_message(entry)?;
 
-        // The content of an expired message is only dropped once its cutoff is replicated.
+        // An expired message keeps its content until the cutoff that made it expire is replicated.
         let mut stored = entry.clone();
         if outcome == Outcome::Expired {
-            if is_expired(cutoffs, &entry.event) {
+            if is_expired(replicated_cutoffs, &entry.event) {
                 stored = void(entry);
             } else {
                 self.erase_later(entry)?;
@@ -175,6 +217,8 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         }
         self.rows.push(Row::Event(stored));
 
+        // Each of these ignores the event unless it is of the matching kind: a change, a register
+        // write, an annotation, a flag or an audit record.
         self.index_change(entry)?;
         self.merge_register_write(entry)?;
         self.annotate(entry)?;
@@ -183,22 +227,32 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         Ok(outcome)
     }
 
-    /// Turns the changes that were kept in memory into rows, and adds the changed checksums and files to `committed`.
+    /// Turns the changes that were kept in memory into rows, and adds the changed checksums and
+    /// files to `committed`.
     fn into_rows(self, committed: &mut Committed) -> Vec<Row> {
-        let Self { mut rows, keys, sums, registers, mut keyless, superseded, files, .. } = self;
+        let Self { mut rows, identities, sums, registers, mut keyless, superseded, files, .. } =
+            self;
 
         // A message that has got a key later in the batch is not keyless after all.
-        keyless.retain(|identity| !keys.contains_key(&(identity.mid, *identity)));
+        keyless.retain(|identity| !identities.contains_key(&(identity.mid, *identity)));
         rows.extend(keyless.into_iter().map(|identity| Row::Keys(identity, Vec::new())));
+
         rows.extend(superseded.into_iter().map(|(key, successor)| match successor {
             Some(successor) => Row::Superseded(key, successor),
             None => Row::ForgetSuperseded(key),
         }));
-        rows.extend(keys.into_iter().map(|((_, identity), (keys, _))| Row::Keys(identity, keys)));
+        rows.extend(
+            identities
+                .into_iter()
+                .map(|((_, identity), indexed)| Row::Keys(identity, indexed.keys)),
+        );
         rows.extend(sums.iter().map(|(room, sum)| Row::RoomChecksum(*room, *sum)));
 
-        let existing = registers.into_iter().filter_map(|(key, value)| Some((key, value?)));
-        rows.extend(existing.map(|(key, value)| Row::Register(key, value)));
+        for (register, value) in registers {
+            if let Some(value) = value {
+                rows.push(Row::Register(register, value));
+            }
+        }
         rows.extend(files.iter().map(|(message, row)| Row::File(*message, *row)));
 
         committed.sums = sums.into_iter().collect();
@@ -206,7 +260,8 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         rows
     }
 
-    /// A register's value including this batch, or `None` if it does not exist. Changes to the value are written.
+    /// A register's value including this batch, or `None` if it does not exist. A value that the
+    /// caller changes through the reference is written with the batch.
     pub(super) fn register(&mut self, key: RegisterKey) -> Result<&mut Option<Register>, S::Error> {
         let held = match self.registers.entry(key) {
             btree_map::Entry::Occupied(held) => held.into_mut(),
@@ -215,7 +270,8 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         Ok(held)
     }
 
-    /// The keys of a feature's registers in a room, including this batch. They may repeat.
+    /// The keys of a feature's registers in a room, including this batch. A key may be listed
+    /// twice.
     pub(super) fn feature_registers(
         &self,
         feature: u16,
@@ -226,68 +282,85 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         Ok(keys)
     }
 
-    /// Merges an event's register write, if it has one, and records which write was superseded.
+    /// Merges an event's register write, if it has one, and queues the write that loses for
+    /// erasure.
     fn merge_register_write(&mut self, entry: &Entry) -> Result<(), S::Error> {
-        let Some((name, value)) = write_of(entry.log, &entry.event) else { return Ok(()) };
-        if self.discard_if_personal(&name, &value)? {
+        let Some((register, value)) = write_of(entry.log, &entry.event) else { return Ok(()) };
+
+        // The personal data of a deleted account is not merged, only queued for erasure.
+        let is_discarded = self.discard_if_personal(&register, &value)?;
+        if is_discarded {
             return Ok(());
         }
 
-        let loser = self.merge_register(name, value)?;
+        let loser = self.merge_register(register, value)?;
         if let Some(loser) = loser {
-            self.superseded.insert(loser, Some(Successor::Register(name)));
+            self.superseded.insert(loser, Some(Successor::Register(register)));
         }
 
         // Writes to a few registers have further effects on the store.
         let key = entry.event.key(entry.log.origin);
-        let has_lost = loser == Some(key);
-        if let RegisterKey::Feature(ERASED_ACCOUNT, _, account) = name
-            && !has_lost
+        let has_won = loser != Some(key);
+
+        // An account is deleted with its messages. From now on they are hidden.
+        if let RegisterKey::Feature(ERASED_ACCOUNT, _, account) = register
+            && has_won
         {
             self.on_account_erased(AccountId::new(account), key);
         }
 
-        if matches!(name, RegisterKey::Feature(ACTIVITY_USED, ..)) && !has_lost {
-            // Only the first of the older messages are indexed now. The rest are queued for compaction.
+        // The cluster uses Activity for the first time, so the older messages must be indexed.
+        // This batch indexes the first few. Compaction finds the queued entry, and does the rest.
+        if matches!(register, RegisterKey::Feature(ACTIVITY_USED, ..)) && has_won {
             let resume_after = self.index_older(key, None)?;
             if resume_after.is_some() {
                 self.superseded.insert(key, Some(Successor::Activity(resume_after)));
             }
         }
 
-        if let Some(account) = deleted_by(&name) {
+        // An account is deleted, with or without its messages.
+        if let Some(account) = deleted_by(&register) {
             self.forget_activity_of(account)?;
             self.remove_personal_data(account, key)?;
         }
         Ok(())
     }
 
-    /// Merges a value into a register. Returns the key of the write that lost, if any: the earlier winner, or the new one.
+    /// Merges a value into a register. Returns the key of the event whose write has lost, which is
+    /// either the earlier winner or the new write. Returns `None` if the register is new, or is of
+    /// a kind whose writes don't replace each other.
     fn merge_register(
         &mut self,
-        name: RegisterKey,
+        register: RegisterKey,
         value: Register,
     ) -> Result<Option<Key>, S::Error> {
-        let register = self.register(name)?;
-        let Some(current) = register.as_mut() else {
-            *register = Some(value);
+        let stored = self.register(register)?;
+        let Some(current) = stored.as_mut() else {
+            *stored = Some(value);
             return Ok(None);
         };
 
         let earlier_winner = current.winner();
         let has_changed = current.merge(&value);
-        Ok(if has_changed { earlier_winner } else { value.winner() })
+        let loser = if has_changed { earlier_winner } else { value.winner() };
+        Ok(loser)
     }
 
-    /// The room's retention cutoff: messages with ids up to this Unix millisecond have expired.
+    /// A room's retention cutoff including this batch, whether or not it is replicated. Messages
+    /// with IDs up to this Unix millisecond have expired.
     fn cutoff_ms(&mut self, room: RoomId) -> Result<u64, S::Error> {
         Ok(cutoff_of(self.register(RegisterKey::Floor(room))?.as_ref()))
     }
 
-    /// Erases some expired messages: their timeline keys, identities and contents. The events
-    /// remain as stubs, so that the log has no holes and its chain can be verified.
-    fn sweep(&mut self, after: SweepAfter, cutoffs: &RetentionCutoffs) -> Result<Swept, S::Error> {
-        let latest_cutoff = cutoffs.values().copied().max().unwrap_or(0);
+    /// Runs one step of the sweep: scans the identities after `after`, and erases the messages that
+    /// have expired. Returns how far the step got.
+    fn sweep(
+        &mut self,
+        after: SweepAfter,
+        replicated_cutoffs: &RetentionCutoffs,
+    ) -> Result<Swept, S::Error> {
+        // The index is in ID order, and so by time. Nothing after the latest cutoff has expired.
+        let latest_cutoff = replicated_cutoffs.values().copied().max().unwrap_or(0);
         let candidates = self.store.identities(after.as_ref(), latest_cutoff, SWEEP_STEP)?;
         let progress = match candidates.last() {
             Some((last, _)) if candidates.len() >= SWEEP_STEP => Swept::Upto(*last),
@@ -295,7 +368,7 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         };
 
         for (identity, keys) in candidates {
-            let cutoff = cutoffs.get(&identity.room);
+            let cutoff = replicated_cutoffs.get(&identity.room);
             if cutoff.is_some_and(|cutoff| is_before_cutoff(identity.mid, *cutoff)) {
                 self.erase_expired(identity, keys)?;
             }
@@ -303,32 +376,31 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         Ok(progress)
     }
 
-    /// Erases an expired message: the events at all of its keys, and what was derived from them.
+    /// Erases an expired message or audit record: the events at all of its keys, and what was
+    /// derived from them.
     fn erase_expired(&mut self, identity: Identity, keys: Vec<Key>) -> Result<(), S::Error> {
         self.rows.push(Row::ForgetKey(identity));
         self.sweep_annotations(identity)?;
         self.forget_activity_about(identity);
 
         for key in keys {
-            let entries = self.store.events(key.event().log, key.seq, key.seq, 1)?;
-            let Some(entry) = entries.first() else { continue };
+            let Some(entry) = self.stored_entry(key)? else { continue };
             if identity.room == AUDIT_ROOM {
                 self.rows.push(Row::RemoveFromTimeline(timeline::audit(), key));
             } else if Timeline::whole(identity.room).contains(self.store, key)? {
                 self.leave_timeline(key, &entry.event)?;
             }
-            self.rows.push(Row::Void(void(entry)));
+            self.rows.push(Row::Void(void(&entry)));
         }
         Ok(())
     }
 
-    /// Replaces an event of an earlier batch with its stub.
+    /// Erases an event of an earlier batch, unless it is a stub already.
     pub(super) fn erase(&mut self, key: Key) -> Result<(), S::Error> {
-        let entries = self.store.events(key.event().log, key.seq, key.seq, 1)?;
-        if let Some(entry) = entries.first()
+        if let Some(entry) = self.stored_entry(key)?
             && entry.event.kind != VOID
         {
-            self.rows.push(Row::Void(void(entry)));
+            self.rows.push(Row::Void(void(&entry)));
         }
         Ok(())
     }
@@ -336,17 +408,26 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
     /// Removes a message from its room's timeline and its thread.
     pub(super) fn leave_timeline(&mut self, key: Key, event: &Event) -> Result<(), S::Error> {
         self.checksum_mut(event.room)?.remove(entry_hash(key, event));
-        self.index_details(key, event, false)
+        self.update_indexes(key, event, TimelineChange::Remove)
     }
 
     /// Adds or removes the rows for a message's timeline, its thread, its file and its mentions.
-    fn index_details(&mut self, key: Key, event: &Event, is_added: bool) -> Result<(), S::Error> {
+    fn update_indexes(
+        &mut self,
+        key: Key,
+        event: &Event,
+        change: TimelineChange,
+    ) -> Result<(), S::Error> {
+        let is_added = change == TimelineChange::Add;
         let details = event.details();
+
+        // Replies that are shown only in their thread are stored apart from the room's timeline.
         let is_thread_only = details.attention.is_thread_only;
         let timeline_id =
             if is_thread_only { timeline::thread_only(event.room) } else { event.room };
         let timeline_row = if is_added { Row::AddToTimeline } else { Row::RemoveFromTimeline };
         self.rows.push(timeline_row(timeline_id, key));
+
         self.index_activity(key, event, &details, is_added)?;
 
         if let Some((message, file)) = event.identity().zip(details.file) {
@@ -359,7 +440,8 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         Ok(())
     }
 
-    /// Makes sure that the retention sweep visits a message, even if it never arrives.
+    /// Makes sure that a message is in the identity index, so that the sweep visits it even if it
+    /// never arrives.
     pub(super) fn index_for_sweep(&mut self, message: Identity) -> Result<(), S::Error> {
         if self.store.keys(&message)?.is_empty() {
             self.keyless.insert(message);
@@ -367,18 +449,19 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         Ok(())
     }
 
-    /// Removes a message's keys. Returns them, and the event at the first.
+    /// Removes a message's keys from the identity index, and returns them with the event at the
+    /// first key. The identity stays, without keys.
     pub(super) fn take_keys(&mut self, message: Identity) -> Result<HeldKeys, S::Error> {
         let held = self.held_keys(message)?;
-        self.keys.remove(&(message.mid, message));
+        self.identities.remove(&(message.mid, message));
         self.keyless.insert(message);
         Ok(held)
     }
 
-    /// A message's keys including this batch, and the event at the first.
+    /// A message's keys including this batch, and the event at the first key.
     pub(super) fn held_keys(&self, message: Identity) -> Result<HeldKeys, S::Error> {
-        if let Some((keys, event)) = self.keys.get(&(message.mid, message)) {
-            return Ok((keys.clone(), Some(Arc::clone(event))));
+        if let Some(indexed) = self.identities.get(&(message.mid, message)) {
+            return Ok((indexed.keys.clone(), Some(Arc::clone(&indexed.event))));
         }
 
         let keys =
@@ -397,39 +480,45 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         self.remember(identity, entry, ERASED_MAX)
     }
 
-    /// Indexes a change by its id, so that a retry finds it even after it was superseded and
-    /// erased. The first event written for it counts.
+    /// Adds a change, such as a join or a new topic, to the identity index. A retry of its request
+    /// is then recognized even after the event was superseded and erased.
     fn index_change(&mut self, entry: &Entry) -> Result<(), S::Error> {
+        // `asked_as` is the identity of a change that a client requested. It is left out of the
+        // index if its ID has no time, or one far ahead of the event's timestamp.
         if let Some(change) = entry.event.asked_as()
             && indexes_change_id(change.mid, entry.event.hlc)
         {
-            self.remember(change, entry, 1)?;
+            self.remember(change, entry, CHANGE_KEYS_MAX)?;
         }
         Ok(())
     }
 
-    /// Records an event's key under its identity, keeping the `max` smallest keys.
+    /// Adds an event's key to the identity index under `identity`, and keeps the `keys_max`
+    /// smallest keys there.
     pub(super) fn remember(
         &mut self,
         identity: Identity,
         entry: &Entry,
-        max: usize,
+        keys_max: usize,
     ) -> Result<(), S::Error> {
         let key = entry.event.key(entry.log.origin);
         let by_mid = (identity.mid, identity);
-        let (mut keys, event) = match self.keys.remove(&by_mid) {
-            Some(held) => held,
-            None => (self.store.keys(&identity)?, entry.event.clone()),
+        let mut indexed = match self.identities.remove(&by_mid) {
+            Some(indexed) => indexed,
+            None => {
+                IndexedIdentity { keys: self.store.keys(&identity)?, event: entry.event.clone() }
+            }
         };
 
-        let position = keys.partition_point(|held| *held < key);
-        keys.insert(position, key);
-        keys.truncate(max);
-        self.keys.insert(by_mid, (keys, event));
+        let position = indexed.keys.partition_point(|other| *other < key);
+        indexed.keys.insert(position, key);
+        indexed.keys.truncate(keys_max);
+        self.identities.insert(by_mid, indexed);
         Ok(())
     }
 
-    /// Adds an event to its room's timeline if it is a message, unless it has expired, was deleted, or is only an alias.
+    /// Adds an event to its room's timeline if it is a message, unless it has expired, was deleted,
+    /// or is only an alias. Returns which of these is the case.
     fn index_message(&mut self, entry: &Entry) -> Result<Outcome, S::Error> {
         let Some(identity) = entry.event.identity() else { return Ok(Outcome::NoMessage) };
         let key = entry.event.key(entry.log.origin);
@@ -440,23 +529,29 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         if is_before_cutoff(identity.mid, cutoff_ms) && !is_kept_by_stamp {
             return Ok(Outcome::Expired);
         }
-        if self.discard_if_deleted(identity, key)? {
+
+        // If the message's deletion has arrived first, this queues the event for erasure.
+        let is_deleted = self.discard_if_deleted(identity, key)?;
+        if is_deleted {
             return Ok(Outcome::Deleted);
         }
 
+        // Add the key to those of the message's other events, of which the first is in the
+        // timeline.
         let by_mid = (identity.mid, identity);
         let (mut keys, first_event) = self.held_keys(identity)?;
         let in_timeline = keys.first().copied().zip(first_event);
-        let position = keys.partition_point(|held| *held < key || bug!(AliasByArrival));
+        let position = keys.partition_point(|other| *other < key || bug!(AliasByArrival));
         keys.insert(position, key);
         keys.truncate(ALIASES_MAX);
 
         let outcome = match in_timeline {
             Some((first_key, event)) if first_key <= key || bug!(AliasByArrival) => {
-                self.keys.insert(by_mid, (keys, event));
+                self.identities.insert(by_mid, IndexedIdentity { keys, event });
                 return Ok(Outcome::Alias { of: first_key });
             }
             Some((first_key, event)) => {
+                // The new event has a smaller key, so it takes the other's place in the timeline.
                 self.leave_timeline(first_key, &event)?;
                 Outcome::Moved { from: first_key }
             }
@@ -464,8 +559,8 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         };
 
         self.checksum_mut(room)?.add(entry_hash(key, &entry.event));
-        self.index_details(key, &entry.event, true)?;
-        self.keys.insert(by_mid, (keys, entry.event.clone()));
+        self.update_indexes(key, &entry.event, TimelineChange::Add)?;
+        self.identities.insert(by_mid, IndexedIdentity { keys, event: entry.event.clone() });
         Ok(outcome)
     }
 
@@ -479,8 +574,14 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
 
     /// Reads an event of an earlier batch.
     pub(super) fn event(&self, key: Key) -> Result<Option<Arc<Event>>, S::Error> {
-        let log = key.event().log;
-        let entries = self.store.events(log, key.seq, key.seq, 1)?;
-        Ok(entries.into_iter().next().map(|entry| entry.event))
+        Ok(self.stored_entry(key)?.map(|entry| entry.event))
+    }
+
+    /// Reads an event of an earlier batch, together with its log and its chain value.
+    fn stored_entry(&self, key: Key) -> Result<Option<Entry>, S::Error> {
+        // The store returns at least one event, however low the limit is.
+        let bytes_max = 1;
+        let entries = self.store.events(key.event().log, key.seq, key.seq, bytes_max)?;
+        Ok(entries.into_iter().next())
     }
 }
