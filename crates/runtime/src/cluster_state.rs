@@ -1,4 +1,9 @@
-//! The cluster's current members, which the driver publishes to the server's other tasks.
+//! A copy of what the replica knows about the cluster, for the server's other tasks.
+//!
+//! Only the event loop can access the replica, the server's state machine. After each iteration,
+//! the loop checks whether the [`ClusterState`] has changed, and if so publishes a new one. Other
+//! tasks, such as those that dial peers, read it through a [`ClusterWatch`] without waiting for the
+//! loop.
 
 use chatty_core::config::Members;
 use chatty_core::id::ServerId;
@@ -9,24 +14,30 @@ use chatty_core::replica::Replica;
 use chatty_core::types::roster::SignedRoster;
 use tokio::sync::watch;
 
-/// Follows the [`ClusterState`].
+/// A receiver that has the latest [`ClusterState`], and can wait for it to change.
 pub type ClusterWatch = watch::Receiver<ClusterState>;
 
-/// The cluster's members, and this server's place among them.
+/// The cluster's members and settings, and this server's own status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterState {
+    /// The servers of the cluster.
     pub members: Members,
-    /// The roster on disk, or `None` with a fixed list.
+    /// The roster that this server has on disk and announces to its peers. `None` if the cluster
+    /// has no roster, because its servers are a fixed list in the configuration.
     pub roster: Option<SignedRoster>,
-    /// The linked members that have the same roster.
+    /// The linked members that have the same roster on their disks.
     pub roster_holders: Vec<ServerId>,
+    /// Whether this server is a member, is departing, or has left the cluster.
     pub status: MemberStatus,
+    /// The health of this server's disk.
     pub disk_health: DiskHealth,
-    /// The stored cluster settings.
+    /// The cluster settings that are replicated, without the values from this server's
+    /// configuration.
     pub settings: SettingValues,
 }
 
 impl ClusterState {
+    /// Copies the current state from the replica.
     pub fn of(replica: &Replica) -> Self {
         Self {
             members: replica.members().clone(),
@@ -38,7 +49,8 @@ impl ClusterState {
         }
     }
 
-    /// The state of a healthy server among these, for tests.
+    /// For tests: the state of a healthy, full member of a cluster with these members and no
+    /// roster.
     pub fn among(members: Members) -> Self {
         let status = MemberStatus::Member(chatty_core::types::roster::Stage::Full);
         Self {
@@ -51,7 +63,8 @@ impl ClusterState {
         }
     }
 
-    /// Whether this equals [`Self::of`]. It runs in every tick, so it allocates nothing.
+    /// Whether [`Self::of`] would return a state equal to this one. The event loop calls this in
+    /// every iteration, so it allocates nothing.
     pub(crate) fn is_current(&self, replica: &Replica) -> bool {
         self.members == *replica.members()
             && self.roster.as_ref() == replica.membership().announced()

@@ -1,9 +1,20 @@
-//! The event loop around the replica. One task owns the replica, and the loop never waits for a
-//! peer, a client or the disk.
+//! The event loop, which connects the *replica*, a server's pure state machine, to real I/O.
 //!
-//! A tick takes pending inputs, up to 64 KiB or 5 ms, passes them to the replica, flushes it, and
-//! executes each output. At low load a tick starts with the first input; at high load inputs are
-//! batched for a few milliseconds (see `pacing`). Results come back through the inbox.
+//! One task runs the [`Driver`], which owns the replica. Other tasks and threads send it events
+//! through its *inbox*. The loop never waits for a peer, a client or the disk: it hands the work
+//! on, and the result comes back through the inbox. One iteration of the loop is a *tick*:
+//!
+//! 1. It passes the waiting events to the replica as inputs, up to 64 KiB or 5 ms of them.
+//! 2. It runs the replica's timers, and *flushes* the replica, which turns its work into outputs.
+//! 3. It executes the outputs: frames for peers, items for clients, and disk reads and writes.
+//! 4. It publishes what other tasks need to know.
+//!
+//! At low load, a tick starts as soon as an event arrives. At high load, events first collect for a
+//! few milliseconds (`pacing`), and so does the output for each client (`fanout_batch`, `release`).
+//!
+//! The loop ends on request, when the server is no longer a member, when the database is damaged,
+//! or with a fatal error. Except in the last case, it first redirects its clients to other servers.
+//! An operator can also *drain* the server, which redirects the clients but keeps the loop running.
 
 mod fanout_batch;
 mod disk;
@@ -45,16 +56,17 @@ pub use disk::Disk;
 use fanout_batch::Bundle;
 use pacing::Pacer;
 pub use release::Releaser;
-use release::SLICE;
+use release::SLICE_WRITERS;
 
 /// The maximum bytes of input per tick.
 const TICK_BYTES: usize = 64 * 1024;
 /// The maximum time spent on inputs per tick.
 const TICK_TIME: Duration = Duration::from_millis(5);
-/// The maximum time from a stop request until clients are redirected and everything is written.
+/// The longest time that the loop goes on after it has begun to stop, while it waits for the
+/// sessions to close and for the last write.
 const STOP_LIMIT: Duration = Duration::from_millis(1000);
-/// The time for writing and acknowledging earlier sends, after a stop or a drain was requested. It is a part of
-/// [`STOP_LIMIT`].
+/// How long sessions stay open after a stop or a drain has begun, so that their messages can still
+/// be written and acknowledged. It counts towards [`STOP_LIMIT`].
 const ACK_LIMIT: Duration = Duration::from_millis(250);
 /// The same log message from the replica is logged at most once in this interval.
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
@@ -63,7 +75,8 @@ const LOGGED_MAX: usize = 64;
 /// How often the links' traffic is counted.
 const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The monotonic and wall clocks, in the replica's types.
+/// Reads the monotonic and wall clocks in the replica's types. The field is the instant at which
+/// the replica's monotonic time is zero.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock(Instant);
 
@@ -85,92 +98,105 @@ impl Clock {
     }
 }
 
-/// Starts sending the replica's new push notifications, and its requests to apps and for link previews.
+/// A callback that takes the replica's new push notifications, and its requests to apps and for
+/// link previews, and starts sending them. It is called once per tick.
 type SendRequests = Box<dyn FnMut(&mut Replica) + Send + Sync>;
 
 /// The parts of a server that its driver controls or reports to.
 pub struct DriverServices {
+    /// The threads that read and write the database.
     pub disk: Disk,
+    /// The files that are attached to messages.
     pub attachments: Files,
+    /// Starts the replica's requests to outside services, such as push notifications.
     pub send_requests: SendRequests,
+    /// The connections to the other servers.
     pub links: Links,
+    /// Forwards the audio and video of calls.
     pub media: chatty_media::Media,
+    /// Publishes the cluster's state to the other tasks.
     pub cluster: watch::Sender<ClusterState>,
+    /// Publishes the version of the replica's file ledger, its record of which server holds which
+    /// file. A change wakes the tasks that fetch and delete files.
     pub file_ledger: watch::Sender<u64>,
+    /// Shows the watchdog that the loop is running, and what it is doing.
     pub heartbeat: Heartbeat,
+    /// Measures how long writing and replicating take.
     pub probe: Probe,
+    /// Lets the sessions send output that was held back to be batched.
     pub releaser: Releaser,
 }
 
-/// The replica and its I/O.
+/// The state of the event loop. [`DriverServices`] describes the fields that come from there.
 pub struct Driver {
     replica: Replica,
     clock: Clock,
     disk: Disk,
     attachments: Files,
+    /// Hashes and checks passwords outside the loop, because that is slow.
     passwords: PasswordWorker,
     send_requests: SendRequests,
     links: Links,
     media: chatty_media::Media,
-    /// What the other tasks know of the cluster, and what hellos announce.
     cluster: watch::Sender<ClusterState>,
-    /// The version of the file ledger.
     file_ledger: watch::Sender<u64>,
+    /// New connections from servers that are already linked. Each waits until it is known whether
+    /// the server has restarted or is running twice.
     duplicate_checks: DuplicateChecks,
+    /// The send queue of each client session.
     sessions: BTreeMap<SessionId, SessionQueue>,
+    /// Measures the load, and says how long input and output may wait to be batched.
     pacer: Pacer,
-    /// Items being batched, until the next item has other recipients.
+    /// This tick's latest items for one set of sessions, which are not in their queues yet.
     bundle: Bundle,
     releaser: Releaser,
+    /// The sending side of `inbox`.
     sender: InboxSender,
     inbox: Inbox,
-    writing: Writing,
+    /// Whether the disk has a batch that it has not reported as written yet.
+    is_writing: bool,
     stage: Stage,
     /// When to close the sessions that have not left after a drain redirected them.
-    hand_over_at: Option<Instant>,
+    drain_deadline: Option<Instant>,
     /// When the links' traffic is counted next.
     traffic_due: Instant,
     heartbeat: Heartbeat,
     probe: Probe,
-    /// The replica's recent log messages, and when each was logged.
+    /// The recent messages of [`Self::log`], and when each was logged.
     recent_logs: BTreeMap<String, Instant>,
-    /// Runs whose last link was short-lived.
+    /// The servers whose last link closed soon after it opened, each with its run at the time. The
+    /// next link to that run is not logged.
     short_lived: BTreeMap<ServerName, Origin>,
-    /// The database damage that was found, if any.
+    /// A description of the first damage that was found in the database, if any.
     damage: Option<String>,
-    /// Whether a stop was requested.
+    /// Whether the operator has asked the server to stop. The loop also stops for other reasons.
     is_stop_requested: bool,
 }
 
-/// Why a run ended without a shutdown request.
+/// Why the event loop ended abnormally. Each variant has a description for the operator.
 #[derive(Debug)]
 pub enum DriverError {
     /// The database is damaged and must be repaired before the next run.
     Damaged(String),
-    /// Damage was found while stopping, so there is no restart.
+    /// The database is damaged, but the operator has also asked the server to stop, so there is no
+    /// restart.
     DamagedAtEnd(String),
     /// A fatal error.
     Failed(String),
 }
 
-/// How much of the pending input a tick consumed.
+/// Why a tick stopped taking events from the inbox.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum InboxDrained {
-    All,
-    Some,
-}
-
-/// Whether a batch is being written.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Writing {
-    Yes,
-    No,
+enum InputEnd {
+    InboxEmpty,
+    /// The tick has used up [`TICK_BYTES`] or [`TICK_TIME`].
+    LimitReached,
 }
 
 /// Whether the event loop goes on.
 enum Stage {
     Running,
-    /// Stopping since this time. Sessions are notified and then closed.
+    /// The loop has been stopping since this time. Its sessions are redirected, and then closed.
     Stopping(Instant),
     /// A fatal error ends the loop after this tick.
     Failed(String),
@@ -217,9 +243,9 @@ impl Driver {
             releaser,
             sender,
             inbox,
-            writing: Writing::No,
+            is_writing: false,
             stage: Stage::Running,
-            hand_over_at: None,
+            drain_deadline: None,
             traffic_due: Instant::now(),
             heartbeat,
             probe,
@@ -230,23 +256,27 @@ impl Driver {
         })
     }
 
-    /// Starts the loop. It runs until a requested shutdown has been announced to clients, or ends
-    /// with a fatal error.
+    /// Starts the loop in a new task. The task ends once the server has stopped, or with a fatal
+    /// error.
     pub fn spawn(self) -> JoinHandle<Result<(), DriverError>> {
         tokio::spawn(self.run())
     }
 
+    /// Runs ticks until the server has stopped or failed.
     async fn run(mut self) -> Result<(), DriverError> {
-        let mut next_tick = Instant::now();
-        // Postponing a timer is cheap, whereas a new one can cost a system call to wake the runtime.
+        let mut earliest_tick = Instant::now();
+        // One timer is reused, because postponing a timer is cheap, whereas a new one can cost a
+        // system call to wake the runtime.
         let mut timer = pin!(tokio::time::sleep_until(self.next_wakeup()));
         self.stop_if_no_member();
 
         loop {
             self.heartbeat.beat();
             self.heartbeat.set_activity(Activity::Waiting);
-            if next_tick > Instant::now() {
-                tokio::time::sleep_until(next_tick.into()).await;
+
+            // Under load, let events collect between ticks.
+            if earliest_tick > Instant::now() {
+                tokio::time::sleep_until(earliest_tick.into()).await;
             }
 
             timer.as_mut().reset(self.next_wakeup());
@@ -255,17 +285,17 @@ impl Driver {
                 () = &mut timer => None,
             };
             let began = Instant::now();
-            next_tick = match self.tick(first) {
-                InboxDrained::All => began + self.pacer.gap(),
+            earliest_tick = match self.tick(first) {
+                InputEnd::InboxEmpty => began + self.pacer.gap(),
                 // More input may be waiting already, so there is no reason to wait for it.
-                InboxDrained::Some => began,
+                InputEnd::LimitReached => began,
             };
 
             match &self.stage {
                 Stage::Running => {}
                 Stage::Failed(reason) => return Err(DriverError::Failed(reason.clone())),
                 Stage::Stopping(since) => {
-                    let is_idle = self.sessions.is_empty() && self.writing == Writing::No;
+                    let is_idle = self.sessions.is_empty() && !self.is_writing;
                     if is_idle || since.elapsed() >= STOP_LIMIT {
                         break;
                     }
@@ -273,8 +303,9 @@ impl Driver {
             }
         }
 
-        // Don't wait for a write that keeps failing; it was never acknowledged.
-        if self.writing == Writing::No {
+        // Stopping the disk waits for the current write. Skip that if a write is still unfinished,
+        // because it may fail for ever. Its events were never acknowledged.
+        if !self.is_writing {
             self.disk.stop();
         }
 
@@ -285,7 +316,8 @@ impl Driver {
         }
     }
 
-    /// Returns the next deadline. It is never far off, so that the watchdog sees the loop running.
+    /// When the loop must run a tick even without an event. That is at most [`BEAT_INTERVAL`] from
+    /// now, so that the watchdog sees the loop running.
     fn next_wakeup(&self) -> tokio::time::Instant {
         let replica_timer = self.replica.next_deadline().map(|time| self.clock.instant(time));
         let stop = match self.stage {
@@ -296,30 +328,36 @@ impl Driver {
             Stage::Running | Stage::Failed(_) => None,
         };
         let duplicate_check = self.duplicate_checks.next_deadline(&self.links).map(Into::into);
-        let hand_over = self.hand_over_at.map(Into::into);
+        let drain = self.drain_deadline.map(Into::into);
         let next_beat = tokio::time::Instant::now() + BEAT_INTERVAL;
-        [replica_timer, stop, duplicate_check, hand_over]
+        [replica_timer, stop, duplicate_check, drain]
             .into_iter()
             .flatten()
             .fold(next_beat, Ord::min)
     }
 
-    /// Runs one iteration of the loop. `first` is the event that woke it, with its size in bytes, or `None` for the timer.
-    fn tick(&mut self, first: Option<(InboxEvent, usize)>) -> InboxDrained {
-        let drained = self.handle_inbox(first);
-        while let Some(ready) = self.duplicate_checks.take_accepted(&self.links) {
-            self.link(ready);
+    /// Runs one iteration of the loop. `first` is the event that woke the loop, with its size in
+    /// bytes, or `None` if the timer did.
+    fn tick(&mut self, first: Option<(InboxEvent, usize)>) -> InputEnd {
+        let input_end = self.handle_inbox(first);
+
+        // Link the restarted servers whose previous run has turned out to be dead.
+        while let Some(pending) = self.duplicate_checks.take_accepted(&self.links) {
+            self.admit_link(pending);
         }
 
         self.flush_replica();
         self.execute_outputs();
         self.end_tick();
-        drained
+        input_end
     }
 
-    /// Handles `first` and the events after it, until the inbox is empty or the tick has used up its bytes or its time.
-    fn handle_inbox(&mut self, first: Option<(InboxEvent, usize)>) -> InboxDrained {
+    /// Handles `first` and the events after it, until the inbox is empty or the tick has used up
+    /// its bytes or its time.
+    fn handle_inbox(&mut self, first: Option<(InboxEvent, usize)>) -> InputEnd {
         let began = Instant::now();
+
+        // Reports that a few bytes were sent don't wake the loop. They have waited for this tick.
         while let Some(report) = self.inbox.next_report() {
             self.handle(report);
         }
@@ -330,11 +368,11 @@ impl Driver {
             self.on_event(event);
             bytes_left = bytes_left.saturating_sub(bytes);
             if bytes_left == 0 || began.elapsed() >= TICK_TIME {
-                return InboxDrained::Some;
+                return InputEnd::LimitReached;
             }
             next = self.inbox.next_ready();
         }
-        InboxDrained::All
+        InputEnd::InboxEmpty
     }
 
     /// Runs the replica's timers that are due, and has it turn what has accumulated into outputs.
@@ -356,14 +394,17 @@ impl Driver {
             self.on_output(output);
         }
 
-        self.deliver();
+        self.deliver_bundle();
         (self.send_requests)(&mut self.replica);
+
+        // Tell the media forwarder if the calls have changed.
         if let Some((plan, offers)) = self.replica.poll_media() {
             self.media.set_plan(plan, offers);
         }
     }
 
-    /// Updates the measurements and what other tasks know, and closes the sessions of a server that drains or stops.
+    /// Updates the measurements and what other tasks know, and closes the sessions of a server that
+    /// drains or stops.
     fn end_tick(&mut self) {
         let now = Instant::now();
         self.pacer.end_tick(now);
@@ -373,19 +414,19 @@ impl Driver {
         }
         self.probe.tick_ended(&self.replica, now);
 
-        if self.hand_over_at.is_some_and(|deadline| deadline <= now) {
-            self.hand_over_at = None;
+        if self.drain_deadline.is_some_and(|deadline| deadline <= now) {
+            self.drain_deadline = None;
             self.finish_sessions();
         }
 
-        self.publish_state();
-        let version = self.replica.files().version();
-        self.file_ledger.send_if_modified(|known| std::mem::replace(known, version) != version);
+        self.publish_cluster_state();
+        self.publish_file_ledger_version();
 
+        // A stopping server has redirected its sessions. They stay open for the last write, so that
+        // they learn the outcome of their messages, but only until `ACK_LIMIT`.
         if let Stage::Stopping(since) = self.stage
-            && (self.writing == Writing::No || since.elapsed() >= ACK_LIMIT)
+            && (!self.is_writing || since.elapsed() >= ACK_LIMIT)
         {
-            // The remaining sessions have been redirected and know the outcome of their sends.
             self.finish_sessions();
         }
     }
@@ -397,44 +438,56 @@ impl Driver {
         }
     }
 
-    /// Passes the bundle to its sessions' queues, either for immediate sending or to be batched
-    /// with what follows.
-    fn deliver(&mut self) {
+    /// Moves the bundle's items to its sessions' queues. They are either sent at once, or *held*
+    /// there until the releaser lets them go, so that later items can share their packet.
+    fn deliver_bundle(&mut self) {
         let bundle = std::mem::take(&mut self.bundle);
         let item_count = u32::try_from(bundle.items.len()).unwrap_or(u32::MAX);
 
-        // Output for many sessions is held even at low load, so that the releaser wakes their writers a few at a time.
-        let hold = self.pacer.hold();
-        let is_held = !hold.is_zero() || bundle.sessions.len() > SLICE;
+        // Output for many sessions is held even at low load, so that the releaser wakes the tasks
+        // that write to them a few at a time.
+        let hold_time = self.pacer.hold();
+        let is_held = !hold_time.is_zero() || bundle.sessions.len() > SLICE_WRITERS;
 
         // Each form of the bundle is made when the first session needs it, and is then shared.
         let mut encoded = None;
-        let mut deliveries = None;
-        let mut held = Vec::new();
+        let mut for_irc = None;
+        let mut queues_to_release = Vec::new();
         for &id in &bundle.sessions {
             let Some(queue) = self.sessions.get(&id) else { continue };
-            self.pacer.add(item_count);
-            let added = match queue {
+            self.pacer.count_frames(item_count);
+            let hold = match queue {
                 SessionQueue::Encoded(queue) => {
-                    let encoded = encoded.get_or_insert_with(|| bundle.encode());
-                    queue.add(encoded.clone(), is_held)
+                    let shared = encoded.get_or_insert_with(|| bundle.encode());
+                    queue.add(shared.clone(), is_held)
                 }
                 SessionQueue::Irc(queue) => {
-                    let shared = deliveries.get_or_insert_with(|| bundle.deliveries(&self.replica));
+                    let shared = for_irc.get_or_insert_with(|| bundle.for_irc(&self.replica));
                     queue.add(shared.clone(), is_held)
                 }
             };
 
-            if added == Hold::First {
-                held.push(queue.clone());
+            // One release frees all that a queue holds, so only its first held output needs one.
+            if hold == Hold::First {
+                queues_to_release.push(queue.clone());
             }
         }
-        self.releaser.release_after(hold, held);
+        self.releaser.release_after(hold_time, queues_to_release);
     }
 
-    /// Publishes the members and the disk health if they changed, and stops a server that is no
-    /// longer a member.
-    fn publish_state(&mut self) {
+    /// Publishes the version of the file ledger. The receivers are woken only if it has changed.
+    fn publish_file_ledger_version(&self) {
+        let version = self.replica.files().version();
+        self.file_ledger.send_if_modified(|published| {
+            let has_changed = *published != version;
+            *published = version;
+            has_changed
+        });
+    }
+
+    /// Publishes the cluster's state if it has changed. Also reacts if this server's disk has
+    /// turned out to be rolled back to an older copy, or if the server is no longer a member.
+    fn publish_cluster_state(&mut self) {
         if self.cluster.borrow().is_current(&self.replica) {
             return;
         }
@@ -447,6 +500,7 @@ impl Driver {
         self.stop_if_no_member();
     }
 
+    /// Begins to stop if this server has been removed or excluded from the cluster.
     fn stop_if_no_member(&mut self) {
         let status = self.replica.membership().status();
         if matches!(status, MemberStatus::Removed | MemberStatus::Excluded)
@@ -456,8 +510,8 @@ impl Driver {
         }
     }
 
-    /// Peers use the disk health from the hello that opened their link. A rollback that one peer
-    /// detected must reach all of them, so the links are reopened.
+    /// Closes all links, so that every peer learns that this server's disk was rolled back. Peers
+    /// take the disk health from the *hello*, the first frame of a link, so they need a new link.
     fn announce_rollback(&mut self) {
         for link in self.links.ids() {
             let reason = "this server's disk was rolled back: reconnecting to announce it";
@@ -467,13 +521,14 @@ impl Driver {
         }
     }
 
+    /// Handles one event from the inbox.
     fn on_event(&mut self, event: InboxEvent) {
         match event {
             InboxEvent::Input(input) => {
                 self.observe_input(&input);
                 self.handle(input);
             }
-            InboxEvent::LinkReady(ready) => self.on_link_ready(*ready),
+            InboxEvent::LinkReady(pending) => self.on_link_ready(*pending),
             InboxEvent::LinkLost(link, lost) => self.on_link_lost(link, &lost),
             InboxEvent::SessionUp(id, queue, source) => {
                 self.sessions.insert(id, queue);
@@ -481,6 +536,7 @@ impl Driver {
                 self.handle(Input::ClientSource(id, source));
             }
             InboxEvent::Hint(address) => {
+                // The kernel says that nothing listens there, so the peer may have crashed.
                 if let Some(link) = self.links.at(address) {
                     self.handle(Input::Hint(link));
                 }
@@ -495,7 +551,7 @@ impl Driver {
             }
             InboxEvent::Damaged(reason) => self.on_damage(reason),
             InboxEvent::WriterEnded(reason) => {
-                self.writing = Writing::No;
+                self.is_writing = false;
                 self.on_damage(reason);
             }
             InboxEvent::Fatal(reason) => self.stage = Stage::Failed(reason),
@@ -505,17 +561,19 @@ impl Driver {
     /// Updates the driver's own state for an input that is about to reach the replica.
     fn observe_input(&mut self, input: &Input) {
         if matches!(input, Input::Request(..) | Input::Frame(..)) {
-            self.pacer.add(1);
+            self.pacer.count_frames(1);
         }
 
         match input {
             Input::Persisted(..) => {
-                self.writing = Writing::No;
+                self.is_writing = false;
                 self.probe.write_ended();
             }
             Input::SessionDown(id) => {
                 self.sessions.remove(id);
             }
+            // Any kind of pong shows that its sender is alive, which a duplicate check may wait
+            // for.
             Input::Frame(link, CoreFrame::Pong(pong)) => self.on_pong(*link, *pong),
             Input::Frame(link, CoreFrame::TimePong(answer)) => self.on_pong(*link, answer.pong),
             Input::Frame(link, CoreFrame::OffsetPong(answer)) => {
@@ -531,7 +589,7 @@ impl Driver {
         self.handle(Input::Stop);
     }
 
-    /// Stops the run cleanly, so that the damage can be repaired.
+    /// Records damage to the database, and begins to stop so that it can be repaired.
     fn on_damage(&mut self, reason: String) {
         if self.damage.is_none() {
             tracing::error!("DAMAGED: the database in the data folder: {reason}");
@@ -542,15 +600,16 @@ impl Driver {
         }
     }
 
+    /// Handles an operator's command, or another task's call to the replica.
     fn on_request(&mut self, request: ReplicaRequest) {
         self.heartbeat.set_activity(Activity::Operator);
         match request {
             ReplicaRequest::Drain => {
                 self.handle(Input::Drain);
-                self.hand_over_at = Some(Instant::now() + ACK_LIMIT);
+                self.drain_deadline = Some(Instant::now() + ACK_LIMIT);
             }
             ReplicaRequest::Resume => {
-                self.hand_over_at = None;
+                self.drain_deadline = None;
                 self.handle(Input::Resume);
             }
             ReplicaRequest::Call(call) => call(&mut self.replica, self.clock.now()),
@@ -563,6 +622,7 @@ impl Driver {
         self.replica.handle(self.clock.now(), input);
     }
 
+    /// Executes one output of the replica.
     fn on_output(&mut self, output: Output) {
         match output {
             Output::Send { links, class, frame, cost } => {
@@ -576,14 +636,15 @@ impl Driver {
             // Once damage has been found, this run acknowledges no more writes.
             Output::Persist(..) if self.damage.is_some() => {}
             Output::Persist(token, batch) => {
-                self.writing = Writing::Yes;
+                self.is_writing = true;
                 self.probe.write_began(&batch, self.replica.own_log());
                 if self.disk.write(token, batch).is_err() {
                     self.fail("the disk writer thread exited");
                 }
             }
-            Output::Read(token, Query::Scrub { at: ScrubPosition::File(message, from), .. }) => {
-                self.attachments.scrub(token, message, from);
+            // Attached files are outside the database, so the file service checks them for damage.
+            Output::Read(token, Query::Scrub { at: ScrubPosition::File(message, part), .. }) => {
+                self.attachments.scrub(token, message, part);
             }
             Output::Read(token, query) => {
                 if self.disk.read(token, query).is_err() {
@@ -593,20 +654,20 @@ impl Driver {
             Output::Password(token, work) => self.passwords.submit(token, work),
             Output::Deliver { sessions, item, cost } => {
                 if !self.bundle.accepts(&sessions) {
-                    self.deliver();
-                    self.bundle = Bundle::to(sessions);
+                    self.deliver_bundle();
+                    self.bundle = Bundle::new(sessions);
                 }
                 self.bundle.add(item, cost);
             }
             Output::CloseSession(id) => {
                 // The bundle may contain the session's last items.
-                self.deliver();
+                self.deliver_bundle();
                 if let Some(queue) = self.sessions.get(&id) {
                     queue.finish();
                 }
             }
             Output::DropSession(id) => {
-                self.deliver();
+                self.deliver_bundle();
                 if let Some(queue) = self.sessions.get(&id) {
                     queue.abort();
                 }
@@ -616,7 +677,8 @@ impl Driver {
         }
     }
 
-    /// Encodes a frame once, and queues it on each of these links.
+    /// Encodes a frame once, and queues it on each of these links. `class` selects the link's
+    /// stream, and `cost` is the frame's size for flow control.
     fn send_frame(&mut self, links: &[LinkId], class: Class, frame: &CoreFrame, cost: usize) {
         match encode(frame) {
             Ok(bytes) => {
@@ -626,7 +688,8 @@ impl Driver {
             }
             Err(TooLong(bytes)) => {
                 tracing::error!(bytes, "a frame to other servers is too large to send");
-                // The replica counts the frame's cost against each link until it is reported as written.
+                // Report the frame as written, or the replica would count its cost against each
+                // link for ever.
                 for &link in links {
                     self.sender.send(InboxEvent::Input(Input::Wrote(link, class, cost)));
                 }

@@ -1,9 +1,16 @@
-//! The threads that do blocking disk I/O.
+//! The threads that read and write the database, so that the event loop never blocks on the disk.
 //!
-//! One thread writes; a commit can take long while the database rotates its journal. Two threads
-//! read, and one more searches, so that searches never delay history. A failed write is retried
-//! indefinitely, since a full disk may be cleared, and nothing is acknowledged meanwhile. Damage
-//! ends the run, and is repaired before the next.
+//! The event loop queues jobs through a [`Disk`]. Each job has a *token*, which comes back with its
+//! result through the loop's inbox. One thread writes, and a commit can take long while the
+//! database rotates its journal. Two other threads read. A fourth runs searches, so that they never
+//! delay the reading of history.
+//!
+//! A write that fails with an I/O error is retried indefinitely, since a full disk may be cleared.
+//! Nothing is acknowledged meanwhile. Damage to the database ends the server's run, and is repaired
+//! before the next.
+//!
+//! The threads share one mutex, `write_lock`, which protects no data. The writer holds it from the
+//! start of a commit until it has reported the result, so a reader can wait for that report.
 
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender, SyncSender, TrySendError};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -27,72 +34,77 @@ const RETRY_MIN: Duration = Duration::from_millis(100);
 /// The maximum retry delay.
 const RETRY_MAX: Duration = Duration::from_secs(5);
 
-/// How often to check the free space while idle.
+/// How often the writer checks the free space while it has nothing to write.
 const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The shortest time between checks of the free space. A check after each write would compete with
 /// the delivery of what was written.
 const SPACE_CHECK_GAP: Duration = Duration::from_millis(50);
 
-/// The store releases memory after a [`CALM_INTERVAL`] with fewer events than this.
+/// If fewer events than this are written in a [`CALM_INTERVAL`], the store frees the memory that
+/// only speeds up heavy writing.
 const CALM_EVENTS: usize = 500;
+/// The period over which written events are counted.
 const CALM_INTERVAL: Duration = Duration::from_secs(5);
 
-type Write = (PersistToken, Arc<Batch>);
-type Read = (ReadToken, Query);
+type WriteJob = (PersistToken, Arc<Batch>);
+type ReadJob = (ReadToken, Query);
 
-/// A handle to the disk threads.
+/// The event loop's handle to the disk threads. A thread ends when its channel closes.
 pub struct Disk {
-    writes: Sender<Write>,
-    reads: Sender<Read>,
-    searches: SyncSender<Read>,
+    writes: Sender<WriteJob>,
+    reads: Sender<ReadJob>,
+    searches: SyncSender<ReadJob>,
     inbox: InboxSender,
     writer: JoinHandle<()>,
 }
 
-/// A disk thread is gone.
+/// The error for a job that cannot be queued, because its thread has exited.
 pub(super) struct ThreadGone;
 
 impl Disk {
-    /// Starts the threads. `searcher` answers searches.
+    /// Starts the threads. `searcher` answers searches, and all results are sent to `sender`.
     pub fn start<S: Store + Send + 'static>(
         store: S,
         searcher: impl Reader,
         sender: &InboxSender,
     ) -> std::io::Result<Self> {
-        let (reads, to_read) = mpsc::channel();
-        let to_read = Arc::new(Mutex::new(to_read));
-        let writing = Arc::new(Mutex::new(()));
+        let write_lock = Arc::new(Mutex::new(()));
 
+        // The readers share one queue.
+        let (reads, read_jobs) = mpsc::channel();
+        let read_jobs = Arc::new(Mutex::new(read_jobs));
         for _ in 0..READERS {
             let reader = store.reader();
-            let to_read = to_read.clone();
-            let sender = sender.clone();
-            let writing = writing.clone();
-            let run = move || run_reader(&reader, &to_read, &writing, &sender);
+            let read_jobs = read_jobs.clone();
+            let inbox = sender.clone();
+            let write_lock = write_lock.clone();
+            let run = move || run_reader(&reader, &read_jobs, &write_lock, &inbox);
             thread::Builder::new().name("disk-read".into()).spawn(run)?;
         }
 
-        let (searches, to_search) = mpsc::sync_channel(SEARCHES_MAX);
-        let inbox = sender.clone();
-        let search_writing = writing.clone();
-        let run = move || run_reader(&searcher, &Mutex::new(to_search), &search_writing, &inbox);
-        thread::Builder::new().name("search".into()).spawn(run)?;
+        let (searches, search_jobs) = mpsc::sync_channel(SEARCHES_MAX);
+        {
+            let inbox = sender.clone();
+            let write_lock = write_lock.clone();
+            let run = move || run_reader(&searcher, &Mutex::new(search_jobs), &write_lock, &inbox);
+            thread::Builder::new().name("search".into()).spawn(run)?;
+        }
 
-        let (writes, to_write) = mpsc::channel();
+        let (writes, write_jobs) = mpsc::channel();
         let inbox = sender.clone();
-        let sender = sender.clone();
-        let run = move || run_writer(store, &to_write, &writing, &sender);
+        let run = move || run_writer(store, &write_jobs, &write_lock, &inbox);
         let writer = thread::Builder::new().name("disk-write".into()).spawn(run)?;
 
-        Ok(Self { writes, reads, searches, inbox, writer })
+        Ok(Self { writes, reads, searches, inbox: sender.clone(), writer })
     }
 
-    /// Queues a batch. `Persisted` follows once it is durable.
+    /// Queues a batch. The inbox gets [`Input::Persisted`] once the batch is synced to disk.
     pub(super) fn write(&self, token: PersistToken, batch: Arc<Batch>) -> Result<(), ThreadGone> {
         self.writes.send((token, batch)).map_err(|_| ThreadGone)
     }
 
-    /// Queues a query. `ReadDone` follows, with [`Rows::Busy`] if too many searches are waiting.
+    /// Queues a query. The inbox gets [`Input::ReadDone`] with the result, which is [`Rows::Busy`]
+    /// for a search if too many are waiting.
     pub(super) fn read(&self, token: ReadToken, query: Query) -> Result<(), ThreadGone> {
         if !matches!(query, Query::Search(_)) {
             return self.reads.send((token, query)).map_err(|_| ThreadGone);
@@ -117,33 +129,41 @@ impl Disk {
     }
 }
 
+/// Locks a mutex, even if a thread has panicked while holding it.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The loop of a reader thread. `writing` is held from the start of a write until it is reported.
+/// The loop of a reader thread or the search thread. It answers queries until their channel closes.
 fn run_reader(
     reader: &impl Reader,
-    jobs: &Mutex<Receiver<Read>>,
-    writing: &Mutex<()>,
+    jobs: &Mutex<Receiver<ReadJob>>,
+    write_lock: &Mutex<()>,
     inbox: &InboxSender,
 ) {
     loop {
+        // This is a statement of its own, so that the queue is unlocked before the query runs.
         let job = lock(jobs).recv();
         let Ok((token, query)) = job else { return };
-        let rows = guarded("reading", || reader.read(&query)).unwrap_or_else(|error| {
-            if let StoreError::Corrupt(reason) = &error {
-                inbox.send(InboxEvent::Damaged(reason.clone()));
-            } else {
-                tracing::error!(%error, "reading failed");
-            }
-            Rows::Failed(error.to_string())
-        });
 
+        // The database may panic on damaged files. `guarded` turns that into an error.
+        let rows = match guarded("reading", || reader.read(&query)) {
+            Ok(rows) => rows,
+            Err(error) => {
+                if let StoreError::Corrupt(reason) = &error {
+                    inbox.send(InboxEvent::Damaged(reason.clone()));
+                } else {
+                    tracing::error!(%error, "reading failed");
+                }
+                Rows::Failed(error.to_string())
+            }
+        };
+
+        // A scrub, the check for damage, has found that a room does not match its checksum. The
+        // cause may be a write in progress, which readers can see long before its commit returns.
+        // Wait until that write is reported, or the replica would mistake its messages for damage.
         if let Rows::Scrubbed(ScrubStep { mismatch: Some(_), .. }) = &rows {
-            // A write becomes visible before its commit returns, sometimes long before. If this
-            // result were reported first, the new messages would be mistaken for damage.
-            drop(lock(writing));
+            drop(lock(write_lock));
         }
         inbox.send(InboxEvent::Input(Input::ReadDone(token, rows)));
     }
@@ -156,7 +176,8 @@ struct FreeSpace {
 }
 
 impl FreeSpace {
-    fn check(&mut self, store: &impl Store, inbox: &InboxSender) {
+    /// Checks the free space, and reports it if it has run out or come back.
+    fn report_if_changed(&mut self, store: &impl Store, inbox: &InboxSender) {
         let space = store.check_space();
         if space.is_ok() != self.has_space {
             self.has_space = space.is_ok();
@@ -169,8 +190,8 @@ impl FreeSpace {
 /// store's memory.
 fn run_writer(
     mut store: impl Store,
-    jobs: &Receiver<Write>,
-    writing: &Mutex<()>,
+    jobs: &Receiver<WriteJob>,
+    write_lock: &Mutex<()>,
     inbox: &InboxSender,
 ) {
     let mut free_space = FreeSpace { has_space: true };
@@ -187,7 +208,7 @@ fn run_writer(
         }
 
         if Instant::now() >= next_space_check {
-            free_space.check(&store, inbox);
+            free_space.report_if_changed(&store, inbox);
             next_space_check = Instant::now() + SPACE_CHECK_GAP;
         }
 
@@ -201,25 +222,26 @@ fn run_writer(
         // Retry I/O errors until the batch is written. The same error is not reported twice in a
         // row.
         let mut last_error = String::new();
-        let mut wait = RETRY_MIN;
+        let mut retry_delay = RETRY_MIN;
         loop {
-            let writing_guard = lock(writing);
+            let write_guard = lock(write_lock);
             match guarded("writing", || store.commit(&batch)) {
-                Ok(done) => {
-                    inbox.send(InboxEvent::Input(Input::Persisted(token, done)));
+                Ok(committed) => {
+                    inbox.send(InboxEvent::Input(Input::Persisted(token, committed)));
                     break;
                 }
                 Err(StoreError::Io(reason)) => {
-                    drop(writing_guard);
+                    drop(write_guard);
                     if reason != last_error {
                         last_error.clone_from(&reason);
                         inbox.send(InboxEvent::Input(Input::PersistFailed(token, reason)));
                     }
-                    free_space.check(&store, inbox);
-                    thread::sleep(wait);
-                    wait = (wait * 2).min(RETRY_MAX);
+                    free_space.report_if_changed(&store, inbox);
+                    thread::sleep(retry_delay);
+                    retry_delay = (retry_delay * 2).min(RETRY_MAX);
                 }
                 Err(StoreError::Corrupt(reason)) => {
+                    // `WriterEnded` promises that the database is closed.
                     drop(store);
                     inbox.send(InboxEvent::WriterEnded(reason));
                     return;
@@ -244,41 +266,47 @@ mod tests {
     use super::*;
     use crate::inbox::{Inbox, inbox};
 
-    /// A store that signals when a write starts, and finishes it on command.
-    struct Slow(Sender<()>, Receiver<()>);
+    /// A store whose writes wait until the test lets them finish.
+    struct SlowStore {
+        /// Gets a signal when a write starts.
+        started: Sender<()>,
+        /// Each signal here lets one write finish.
+        may_finish: Receiver<()>,
+    }
 
     /// A reader that reports a checksum mismatch for every room.
     #[derive(Clone)]
-    struct Miscounting;
+    struct MismatchReader;
 
-    impl Store for Slow {
-        type Reader = Miscounting;
+    impl Store for SlowStore {
+        type Reader = MismatchReader;
 
         fn load(&mut self) -> Result<LoadedState, StoreError> {
             Ok(LoadedState::default())
         }
 
         fn commit(&mut self, _: &Batch) -> Result<Committed, StoreError> {
-            let _ = self.0.send(());
-            let _ = self.1.recv();
+            let _ = self.started.send(());
+            let _ = self.may_finish.recv();
             Ok(Committed::default())
         }
 
-        fn reader(&self) -> Miscounting {
-            Miscounting
+        fn reader(&self) -> MismatchReader {
+            MismatchReader
         }
     }
 
-    impl Reader for Miscounting {
+    impl Reader for MismatchReader {
         fn read(&self, query: &Query) -> Result<Rows, StoreError> {
             let Query::Scrub { .. } = query else { return Ok(Rows::Events(Vec::new())) };
-            let miscount =
+            let mismatch =
                 ChecksumMismatch { room: RoomId::new(1), last: Key::MIN, why: String::new() };
-            Ok(Rows::Scrubbed(ScrubStep { mismatch: Some(miscount), ..ScrubStep::default() }))
+            Ok(Rows::Scrubbed(ScrubStep { mismatch: Some(mismatch), ..ScrubStep::default() }))
         }
     }
 
-    async fn next(inbox: &mut Inbox) -> String {
+    /// Waits for the next event in the inbox, and describes it.
+    async fn next_event(inbox: &mut Inbox) -> String {
         match inbox.next().await.0 {
             InboxEvent::Input(Input::Persisted(..)) => "written".into(),
             InboxEvent::Input(Input::ReadDone(token, _)) => format!("read {}", token.0),
@@ -288,12 +316,12 @@ mod tests {
 
     #[tokio::test]
     async fn miscount_is_reported_after_the_write_in_progress() {
-        let (begun, begins) = mpsc::channel();
-        let (end, ends) = mpsc::channel();
+        let (started, starts) = mpsc::channel();
+        let (finish, may_finish) = mpsc::channel();
         let (sender, mut inbox) = inbox();
-        let disk = Disk::start(Slow(begun, ends), Miscounting, &sender).unwrap();
+        let disk = Disk::start(SlowStore { started, may_finish }, MismatchReader, &sender).unwrap();
         assert!(disk.write(PersistToken(1), Arc::default()).is_ok());
-        begins.recv().unwrap();
+        starts.recv().unwrap();
 
         let at = ScrubPosition::Room(RoomPosition::start_of(RoomId::new(1)));
         let scrub = Query::Scrub { at, within: Arc::default(), rooms: Arc::default() };
@@ -301,33 +329,40 @@ mod tests {
         // Other reads do not wait for the write.
         for nth in 1..100 {
             assert!(disk.read(ReadToken(nth), Query::Lines(Vec::new())).is_ok());
-            assert_eq!(next(&mut inbox).await, format!("read {nth}"));
+            assert_eq!(next_event(&mut inbox).await, format!("read {nth}"));
         }
-        end.send(()).unwrap();
+        finish.send(()).unwrap();
 
-        assert_eq!([next(&mut inbox).await, next(&mut inbox).await], ["written", "read 0"]);
+        assert_eq!(
+            [next_event(&mut inbox).await, next_event(&mut inbox).await],
+            ["written", "read 0"]
+        );
         disk.stop();
     }
 
-    /// A reader that signals when a read starts, and finishes it on command.
+    /// A reader whose reads wait until the test lets them finish, like the writes of [`SlowStore`].
     #[derive(Clone)]
-    struct SlowReader(Sender<()>, Arc<Mutex<Receiver<()>>>);
+    struct SlowReader {
+        started: Sender<()>,
+        may_finish: Arc<Mutex<Receiver<()>>>,
+    }
 
     impl Reader for SlowReader {
         fn read(&self, _: &Query) -> Result<Rows, StoreError> {
-            let _ = self.0.send(());
-            let _ = lock(&self.1).recv();
+            let _ = self.started.send(());
+            let _ = lock(&self.may_finish).recv();
             Ok(Rows::Events(Vec::new()))
         }
     }
 
     #[tokio::test]
     async fn waiting_searches_are_bounded_and_delay_no_other_read() {
-        let (begun, begins) = mpsc::channel();
-        let (_end, ends) = mpsc::channel();
-        let store = Slow(begun.clone(), mpsc::channel().1);
+        let (started, starts) = mpsc::channel();
+        let (_finish, may_finish) = mpsc::channel();
+        let store = SlowStore { started: started.clone(), may_finish: mpsc::channel().1 };
         let (sender, mut inbox) = inbox();
-        let disk = Disk::start(store, SlowReader(begun, Arc::new(ends.into())), &sender).unwrap();
+        let searcher = SlowReader { started, may_finish: Arc::new(may_finish.into()) };
+        let disk = Disk::start(store, searcher, &sender).unwrap();
         let search = Query::Search(Arc::new(SearchQuery {
             pattern: Default::default(),
             rooms: Default::default(),
@@ -338,8 +373,10 @@ mod tests {
             within: Arc::default(),
             lost: Default::default(),
         }));
+
+        // The first search never finishes. The others fill the queue, and the last is one too many.
         assert!(disk.read(ReadToken(0), search.clone()).is_ok());
-        begins.recv().unwrap();
+        starts.recv().unwrap();
         let last = SEARCHES_MAX as u64 + 1;
         assert!((1..=last).all(|nth| disk.read(ReadToken(nth), search.clone()).is_ok()));
         assert!(disk.read(ReadToken(100), Query::Lines(Vec::new())).is_ok());
@@ -348,6 +385,6 @@ mod tests {
         assert!(
             matches!(refused, InboxEvent::Input(Input::ReadDone(token, Rows::Busy)) if token.0 == last)
         );
-        assert_eq!(next(&mut inbox).await, "read 100");
+        assert_eq!(next_event(&mut inbox).await, "read 100");
     }
 }

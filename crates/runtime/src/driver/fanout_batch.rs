@@ -1,7 +1,8 @@
-//! Batches consecutive items for the same clients.
+//! Collects consecutive items for the same client sessions in a [`Bundle`].
 //!
-//! Messages sent to a room within a tick have the same recipients, so they are encoded together and
-//! each client's queue takes many at once.
+//! The messages that a room gets within one iteration of the event loop have the same recipients.
+//! The loop adds them to a bundle, converts the bundle once, and puts the shared result in each
+//! session's queue. That is much cheaper than queueing each item for each session.
 
 use std::sync::Arc;
 
@@ -14,51 +15,57 @@ use crate::transport::encode::{TooLong, append, freeze};
 use crate::transport::send_queue::EncodedFrame;
 use crate::transport::session_queue::Deliveries;
 
-/// A bundle is full at this size, at which the hand-over cost per item is small.
+/// A bundle takes no more items once its cost reaches this. A larger bundle would save little more
+/// work per item.
 const FULL_BYTES: usize = 16 * 1024;
 
-/// Items for one set of sessions.
+/// Consecutive items that all go to the same sessions.
 #[derive(Debug, Default)]
 pub(super) struct Bundle {
     /// The recipients.
     pub(super) sessions: Vec<SessionId>,
+    /// The items, in the order in which they are sent.
     pub(super) items: Vec<Arc<Item>>,
-    /// Their total cost for backpressure, which is about their encoded size.
+    /// The items' total cost: the bytes that they count as for backpressure, which is about their
+    /// encoded size.
     cost: usize,
 }
 
 impl Bundle {
-    /// An empty one for these clients.
-    pub(super) fn to(sessions: Vec<SessionId>) -> Self {
+    /// Creates an empty bundle for these sessions.
+    pub(super) fn new(sessions: Vec<SessionId>) -> Self {
         Self { sessions, ..Self::default() }
     }
 
-    /// Whether the next item for these clients can be added.
+    /// Whether an item for `sessions` can be added: the bundle has the same recipients, and is not
+    /// full.
     pub(super) fn accepts(&self, sessions: &[SessionId]) -> bool {
         self.sessions == sessions && self.cost < FULL_BYTES
     }
 
-    /// Appends an item.
+    /// Appends an item, whose cost for backpressure is `cost` bytes.
     pub(super) fn add(&mut self, item: Arc<Item>, cost: usize) {
         self.items.push(item);
         self.cost += cost;
     }
 
-    /// The items for clients that speak the client protocol.
+    /// Encodes the items in one buffer, for the sessions that speak the client protocol.
     pub(super) fn encode(&self) -> EncodedFrame {
         let mut encoded = Vec::new();
         for item in &self.items {
             if let Err(TooLong(bytes)) = append(&**item, &mut encoded) {
                 tracing::error!(bytes, "a response to a client is too large to send");
-                // The replacement is short, so this cannot fail.
+                // Send a rejection instead, so that the client does not wait for ever. It is short,
+                // so this cannot fail.
                 let _ = append(&item.too_long(), &mut encoded);
             }
         }
         EncodedFrame { bytes: freeze(encoded), cost: self.cost }
     }
 
-    /// The items for IRC connections.
-    pub(super) fn deliveries(&self, replica: &Replica) -> Deliveries {
+    /// Wraps the items for IRC connections, which render them later, outside the event loop. So the
+    /// users that an item needs are looked up in `replica` now.
+    pub(super) fn for_irc(&self, replica: &Replica) -> Deliveries {
         let wrap =
             |item: &Arc<Item>| Delivery::new(Item::clone(item), |account| replica.user(account));
         Deliveries { items: self.items.iter().map(wrap).collect(), cost: self.cost }
@@ -80,23 +87,23 @@ mod tests {
     }
 
     /// Returns the items as a client decodes them.
-    async fn read(items: &[Item]) -> Vec<Item> {
+    async fn encode_and_decode(items: &[Item]) -> Vec<Item> {
         let mut bundle = Bundle::default();
         items.iter().for_each(|item| bundle.add(item.clone().into(), 0));
         let bytes = bundle.encode().bytes;
         let mut reader = FrameReader::new(&bytes[..]);
-        let mut read = Vec::new();
+        let mut decoded = Vec::new();
         while let Some(raw) = reader.next().await.unwrap() {
-            read.push(Item::decode(raw.kind, &raw.body).unwrap());
+            decoded.push(Item::decode(raw.kind, &raw.body).unwrap());
         }
-        read
+        decoded
     }
 
     #[tokio::test]
     async fn oversized_item_is_replaced_by_a_refusal() {
         let long = Item::Fact(RawUpdate { number: 1, what: vec![0; FRAME_BYTES_MAX] });
-        let read = read(&[done(1), long.clone(), done(2)]).await;
-        assert_eq!(read, [done(1), long.too_long(), done(2)]);
+        let decoded = encode_and_decode(&[done(1), long.clone(), done(2)]).await;
+        assert_eq!(decoded, [done(1), long.too_long(), done(2)]);
     }
 
     #[test]
@@ -110,13 +117,13 @@ mod tests {
 
     #[test]
     fn bundle_accepts_the_same_recipients_until_full() {
-        let all = [SessionId(1), SessionId(2)];
-        let mut bundle = Bundle::to(all.to_vec());
+        let sessions = [SessionId(1), SessionId(2)];
+        let mut bundle = Bundle::new(sessions.to_vec());
         bundle.add(done(1).into(), 10);
         bundle.add(done(2).into(), 5);
         assert_eq!((bundle.items.len(), bundle.cost), (2, 15));
-        assert_eq!([bundle.accepts(&all), bundle.accepts(&all[..1])], [true, false]);
+        assert_eq!([bundle.accepts(&sessions), bundle.accepts(&sessions[..1])], [true, false]);
         bundle.add(done(3).into(), FULL_BYTES);
-        assert!(!bundle.accepts(&all));
+        assert!(!bundle.accepts(&sessions));
     }
 }

@@ -1,13 +1,18 @@
-//! Releases held output to the sessions' writers, a few sessions at a time.
+//! A task that lets client sessions send their held output, a few sessions at a time.
 //!
-//! A write to one client costs a packet, which is far more than the message in it. Waking the
-//! thousands of writers of a large room at once would put the event loop, the links and the socket
-//! behind them in the runtime's queue, at every step of every message. So this task wakes a slice
-//! of them, lets them run, and then rests for as long as they took. Meanwhile, the later sessions
-//! collect more messages for their one packet.
+//! Each session has a queue, and a *writer*: the task that sends the queue's contents to the
+//! client. The event loop can *hold* output, which means to queue it without waking the writer. It
+//! then passes the queue to the [`Releaser`], which later *releases* it by waking the writer.
 //!
-//! Servers that compete for a machine's cores rest longer. Otherwise they starve whatever receives
-//! the packets there, and the backlog moves to where it cannot be batched.
+//! A write to one client costs a packet, which is far more than the message in it. If the thousands
+//! of writers of a large room woke at once, the event loop, the links and the socket would wait
+//! behind them in Tokio's run queue. So the releaser wakes one *slice* of writers, lets them run,
+//! and then *rests* for as long as they took. Meanwhile, the later sessions collect more messages
+//! for their one packet.
+//!
+//! Servers that compete for a machine's cores rest longer. Otherwise they would starve the programs
+//! on that machine that receive the packets, and the backlog would move to where it can't be
+//! batched.
 
 use std::time::Duration;
 
@@ -16,28 +21,29 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::transport::session_queue::SessionQueue;
 
-/// The most writers that are woken at once.
-pub(super) const SLICE: usize = 32;
-/// Shorter rests are added up, because timers have a resolution of a millisecond.
+/// The number of writers in a slice.
+pub(super) const SLICE_WRITERS: usize = 32;
+/// The shortest rest. Shorter ones are added up, because timers have a resolution of a millisecond.
 const REST_MIN: Duration = Duration::from_millis(2);
-/// A slice that was interrupted by other work does not cause a longer rest than this.
+/// The longest rest. A slice may seem to take long only because other work ran in between.
 const REST_MAX: Duration = Duration::from_millis(4);
-/// There is no rest while output is this overdue. That also bounds the task's channel, which has at
-/// most one entry for each write.
+/// The task does not rest while it is at least this far behind. Its channel needs no other bound,
+/// because a queue is passed to it only once for each write to the client.
 const OVERDUE: Duration = Duration::from_millis(500);
 
 /// Queues whose output is waiting to be released.
-struct Held {
-    /// The earliest time at which they are released.
+struct HeldQueues {
+    /// The earliest time at which the queues are released.
     due: Instant,
     queues: Vec<SessionQueue>,
 }
 
-/// A handle to the task, which ends when this is dropped.
-pub struct Releaser(mpsc::UnboundedSender<Held>);
+/// The event loop's handle to the task. The task ends when the handle is dropped.
+pub struct Releaser(mpsc::UnboundedSender<HeldQueues>);
 
 impl Releaser {
-    /// Starts the task. Its rests are multiplied by the number of servers that compete for this machine's cores.
+    /// Starts the task. Its rests are multiplied by the number of servers that compete for this
+    /// machine's cores.
     pub fn spawn(competing_servers: u32) -> Self {
         let (sender, held) = mpsc::unbounded_channel();
         tokio::spawn(run(held, competing_servers));
@@ -48,38 +54,41 @@ impl Releaser {
     pub(super) fn release_after(&self, delay: Duration, queues: Vec<SessionQueue>) {
         if !queues.is_empty() {
             // The task only ends early if the runtime is shutting down.
-            let _ = self.0.send(Held { due: Instant::now() + delay, queues });
+            let _ = self.0.send(HeldQueues { due: Instant::now() + delay, queues });
         }
     }
 }
 
-async fn run(mut held: mpsc::UnboundedReceiver<Held>, competing_servers: u32) {
-    let mut woken = 0;
-    let mut rest = Duration::ZERO;
-    while let Some(Held { due, queues }) = held.recv().await {
+/// Releases the queues that arrive on `held`, in order, until the channel closes.
+async fn run(mut held: mpsc::UnboundedReceiver<HeldQueues>, competing_servers: u32) {
+    // Both carry over from one group of queues to the next, so small groups also add up to a slice.
+    let mut woken_in_slice = 0;
+    let mut rest_owed = Duration::ZERO;
+    while let Some(HeldQueues { due, queues }) = held.recv().await {
         if due > Instant::now() {
             sleep_until(due).await;
         }
 
         for queue in queues {
-            if queue.release() {
-                woken += 1;
+            let has_woken_writer = queue.release();
+            if has_woken_writer {
+                woken_in_slice += 1;
             }
-            if woken < SLICE {
+            if woken_in_slice < SLICE_WRITERS {
                 continue;
             }
 
             // A slice is full. Let its writers run, and measure how long they take.
-            woken = 0;
+            woken_in_slice = 0;
             let began = Instant::now();
             tokio::task::yield_now().await;
-            rest += began.elapsed() * competing_servers;
+            rest_owed += began.elapsed() * competing_servers;
 
             if due.elapsed() >= OVERDUE {
-                rest = Duration::ZERO;
-            } else if rest >= REST_MIN {
-                sleep(rest.min(REST_MAX)).await;
-                rest = Duration::ZERO;
+                rest_owed = Duration::ZERO;
+            } else if rest_owed >= REST_MIN {
+                sleep(rest_owed.min(REST_MAX)).await;
+                rest_owed = Duration::ZERO;
             }
         }
     }
@@ -95,7 +104,7 @@ mod tests {
 
     /// Returns queues with one held frame each. Their writers count the writes.
     fn held_queues(count: usize, writes: &Arc<AtomicUsize>) -> Vec<SessionQueue> {
-        let held = |_| {
+        let held_queue = |_| {
             let queue = Arc::new(<SendQueue>::default());
             let writes = writes.clone();
             queue.hold(EncodedFrame { bytes: vec![0].into(), cost: 1 });
@@ -106,20 +115,25 @@ mod tests {
             });
             queue.into()
         };
-        (0..count).map(held).collect()
+        (0..count).map(held_queue).collect()
     }
 
     #[tokio::test]
     async fn other_tasks_run_between_the_slices_of_a_large_room() {
         let writes = Arc::default();
         let releaser = Releaser::spawn(1);
-        releaser.release_after(Duration::ZERO, held_queues(20 * SLICE, &writes));
-        let mut seen = vec![0];
-        while seen.last() != Some(&(20 * SLICE)) {
+        releaser.release_after(Duration::ZERO, held_queues(20 * SLICE_WRITERS, &writes));
+
+        // Record the number of writes so far, each time that this task gets to run.
+        let mut write_counts = vec![0];
+        while write_counts.last() != Some(&(20 * SLICE_WRITERS)) {
             tokio::task::yield_now().await;
-            seen.push(writes.load(Ordering::Relaxed));
+            write_counts.push(writes.load(Ordering::Relaxed));
         }
-        assert!(seen.windows(2).all(|pair| pair[1] - pair[0] <= 2 * SLICE), "{seen:?}");
+        assert!(
+            write_counts.windows(2).all(|pair| pair[1] - pair[0] <= 2 * SLICE_WRITERS),
+            "{write_counts:?}"
+        );
     }
 
     #[tokio::test]
