@@ -1,7 +1,17 @@
-//! Opens a conversation at its first unread message, and keeps what the user has jumped over unread.
+//! Opens a conversation at its first unread message, and keeps the messages that the user has
+//! jumped over unread. This applies only while Activity (see `attention`) is on.
 //!
-//! A read marker covers everything before it. So the read position stands still from the opening or the jump until the
-//! screen has no unread messages above it, or the user goes to the newest ones.
+//! The *divider* is the position in a timeline where the unread messages start. When a conversation
+//! opens, this module finds the divider, loads its page if necessary, and sets the focus so that
+//! the front end scrolls there. [`Stage`] says how far that has got.
+//!
+//! The *read position* normally follows the lowest entry on screen, and everything before it counts
+//! as read. That would be wrong after a jump past unread messages. So an opening or a jump puts a
+//! [`Hold`] on the read position, until no unread message is above the screen or the user goes to
+//! the newest messages.
+//!
+//! A *mark* is the result of "Mark as unread". It names the message from which the conversation is
+//! unread again, and is removed once the user starts to read there.
 
 use chatty_protocol::client::{Failure, Ticket};
 use chatty_protocol::features::timeline::conversations::ReadUpto;
@@ -23,48 +33,55 @@ use crate::reading::send_marks;
 use crate::requests::{AttentionRequest, RequestPurpose, is_temporary};
 use crate::session::{Session, room_of};
 
-/// The way to the active conversation's first unread message.
+/// The progress towards the active conversation's first unread message, and the hold on its read
+/// position.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct FirstUnread {
     stage: Stage,
     hold: Hold,
-    /// The message from which it was marked as unread when it was opened.
+    /// The message that had the conversation's mark when the conversation was opened.
     marked: Option<MessageRef>,
 }
 
+/// How far the search for the first unread message has got.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Stage {
     /// Waiting until the conversation is open, and the server has said what is unread.
     Opening,
-    /// Looking for the divider.
+    /// Looking for the divider among the loaded entries.
     Seeking,
-    /// Loading the page that starts there.
+    /// Waiting for the response to this request, which loads the page that starts at the divider.
     Loading(Ticket),
+    /// No search is under way.
     #[default]
     Done,
 }
 
-/// Until when the read position stands still.
+/// What keeps the read position from following the screen. Later variants are stronger.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 enum Hold {
+    /// Nothing holds the read position.
     #[default]
     Released,
-    /// Until no unread message is above the screen.
+    /// The hold lasts until no unread message is above the screen.
     UnreadAbove,
-    /// Until the front end has scrolled to the focus, and then as above.
+    /// The hold lasts until the front end has scrolled to the focus, and then becomes
+    /// [`Self::UnreadAbove`].
     Scrolling,
-    /// Until the user leaves, because they marked the conversation as unread.
+    /// The user has marked the conversation as unread, so the hold lasts until they leave it.
     MarkedUnread,
 }
 
 impl FirstUnread {
-    /// Handles a jump that has reached its message.
-    pub(super) fn on_jumped(&mut self) {
+    /// Ends the search, and holds the read position at least until the front end has scrolled to
+    /// the focus.
+    pub(super) fn hold_for_scrolling(&mut self) {
         self.stage = Stage::Done;
         self.hold = self.hold.max(Hold::Scrolling);
     }
 
-    /// Handles the user going to the newest messages.
+    /// Ends the search because the user has gone to the newest messages. Only a mark's hold
+    /// remains.
     pub(super) fn on_latest(&mut self) {
         self.stage = Stage::Done;
         if self.hold != Hold::MarkedUnread {
@@ -74,28 +91,32 @@ impl FirstUnread {
 }
 
 impl Navigation {
-    /// Starts the way in a conversation that the user has opened or returned to.
+    /// Starts the search for the first unread message, in a conversation that the user has opened
+    /// or returned to.
     pub(crate) fn open_at_first_unread(&mut self) {
         self.first_unread = FirstUnread { stage: Stage::Opening, ..FirstUnread::default() };
     }
 
-    /// Goes back to the divider.
+    /// Starts a search that leads back to the existing divider.
     pub(crate) const fn go_to_divider(&mut self) {
         self.first_unread.stage = Stage::Seeking;
     }
 
+    /// Holds the read position because the user has just marked the active conversation as unread.
     pub(crate) fn hold_as_unread(&mut self) {
         self.first_unread = FirstUnread { hold: Hold::MarkedUnread, ..FirstUnread::default() };
     }
 
-    /// The user has chosen the conversation in which the app started, so they read what they had marked.
+    /// Lets the user read a marked conversation that the app opened by itself at its start. Called
+    /// when the user chooses a conversation. A mark that they have set since the opening keeps its
+    /// hold.
     pub(crate) fn release_mark(&mut self) {
         if self.first_unread.hold == Hold::MarkedUnread && self.first_unread.marked.is_some() {
             self.first_unread.hold = Hold::Scrolling;
         }
     }
 
-    /// Lets the read position follow the screen.
+    /// Ends any search and any hold, so that the read position follows the screen.
     pub(crate) fn release_reading(&mut self) {
         self.first_unread = FirstUnread::default();
     }
@@ -105,24 +126,28 @@ impl Navigation {
         self.first_unread.stage != Stage::Done || self.first_unread.hold != Hold::Released
     }
 
-    /// Whether the timeline shows entries only on its way to others.
+    /// Whether the timeline is about to scroll elsewhere, so that the entries on screen are only
+    /// passing by and are not being read.
     pub(crate) fn is_passing(&self) -> bool {
         let FirstUnread { stage, hold, .. } = self.first_unread;
         self.is_jumping() || stage != Stage::Done || hold == Hold::Scrolling
     }
 
-    /// Whether the loaded entries are about to be replaced.
+    /// Whether the page with the first unread message is loading. It may replace the loaded
+    /// entries.
     pub(crate) const fn is_loading_first_unread(&self) -> bool {
         matches!(self.first_unread.stage, Stage::Loading(_))
     }
 
-    /// The message from which the conversation was marked as unread, once the user has started to read it.
+    /// Returns the marked message once, as soon as the user has started to read. The caller then
+    /// removes the mark.
     pub(crate) fn take_read_mark(&mut self) -> Option<MessageRef> {
         let is_reading = !self.holds_reading();
         self.first_unread.marked.take_if(|_| is_reading)
     }
 
-    /// Takes the next steps towards the first unread message, as far as they are possible.
+    /// Advances the search for the first unread message: places the divider, and then focuses the
+    /// message or requests its page. Does nothing while the search has to wait.
     pub(crate) fn seek_first_unread(
         &mut self,
         items: &Items,
@@ -136,35 +161,35 @@ impl Navigation {
         let room = room_of(conv, session.me());
         let is_online = session.can_use_activity();
         let Some(conversation) = conversations.get_mut(&conv) else { return };
-        let is_uninformed =
+
+        // Wait while the unread state or the timeline is about to change.
+        let is_unread_state_pending =
             !items.is_known() || !follower.knows_unread(room) || session.client().is_rereading();
         if self.is_jumping()
-            || (is_online && is_uninformed)
+            || (is_online && is_unread_state_pending)
             || conversation.status != ConversationStatus::Open
             || conversation.timeline.below() == NewerEntries::Loading
         {
             return;
         }
 
-        if std::mem::replace(&mut self.first_unread.stage, Stage::Done) == Stage::Opening {
-            let marked = items.marked_in_room(room);
+        // The search ends with this call, unless the message turns out not to be loaded.
+        let is_opening = self.first_unread.stage == Stage::Opening;
+        self.first_unread.stage = Stage::Done;
+
+        if is_opening {
+            let mark = items.marked_in_room(room);
+            self.first_unread.marked = mark.map(|mark| mark.message);
+
             // Starting the app is not the user's choice to read what they marked.
-            let is_start = !self.has_opened;
-            self.has_opened |= is_online;
-            if is_start && marked.is_some() {
+            let is_app_start = !self.has_opened_online;
+            self.has_opened_online |= is_online;
+            if is_app_start && mark.is_some() {
                 self.first_unread.hold = Hold::MarkedUnread;
             }
 
-            self.first_unread.marked = marked.map(|marked| marked.message);
-            let divider = match (current_divider(conversation), marked) {
-                (unread, Some(marked))
-                    if unread.as_ref().is_none_or(|unread| unread.is_read(marked.key)) =>
-                {
-                    Divider::At(marked.key)
-                }
-                (Some(unread), _) => unread,
-                (None, _) => return,
-            };
+            let marked_key = mark.map(|mark| mark.key);
+            let Some(divider) = opening_divider(conversation, marked_key) else { return };
             conversation.divider = Some(divider);
         }
 
@@ -172,31 +197,30 @@ impl Navigation {
         let divider = conversation.divider.clone();
         match (location, divider) {
             (EntryLocation::Here(entry), _) => {
+                // The counter of entry IDs also serves as a number that grows with each focus.
                 let serial = conversations.next_entry_id().0;
                 self.focus = Some(Focus { entry, serial, is_first_unread: true });
-                self.first_unread.on_jumped();
+                self.first_unread.hold_for_scrolling();
             }
+            // The message is not loaded, and no server can send it. Try again later.
             (EntryLocation::OlderEntries, _) if !is_online => {
                 self.first_unread.stage = Stage::Seeking;
                 return;
             }
             (EntryLocation::OlderEntries, Some(divider)) => {
-                let selection = match divider {
-                    Divider::At(key) => Selection::RoomAfter { key: just_before(key), limit: PAGE },
-                    Divider::Below(ReadUpto { since, seen, .. }) => {
-                        Selection::FirstUnread { reader: session.me(), since, seen, limit: PAGE }
-                    }
-                };
+                let selection = page_from(divider, session);
                 let purpose = RequestPurpose::Attention(AttentionRequest::FirstUnread);
                 session.read(conv, purpose, selection);
                 self.first_unread.stage = Stage::Loading(session.last_ticket());
             }
+            // There is no unread message to go to.
             _ => {}
         }
         conversations.mark_changed(true);
     }
 
-    /// Handles the page that starts at the first unread message, and whether newer ones follow.
+    /// Handles the response with the page that starts at the first unread message. `has_more` says
+    /// whether newer messages follow that page.
     pub(crate) fn on_first_unread(
         &mut self,
         ticket: Ticket,
@@ -209,24 +233,33 @@ impl Navigation {
             return;
         }
 
+        // The next `seek_first_unread` focuses the message, or requests the page again.
         self.first_unread.stage = Stage::Seeking;
         let entries = match page {
             Ok(page) if !self.is_jumping() => page,
-            Err(failure) if !is_temporary(failure) => return self.first_unread.on_jumped(),
+            Err(failure) if !is_temporary(failure) => {
+                // Give up the search, but keep the unread messages unread.
+                self.first_unread.hold_for_scrolling();
+                return;
+            }
+            // A jump takes precedence, or the failure is temporary.
             _ => return,
         };
 
-        // Markers name loaded entries, so pending ones go out first.
+        // Reports of the read position refer to loaded entries, so send them before those are
+        // replaced.
         send_marks(conversations, session);
         let Some(conversation) = conversations.active_mut() else { return };
         conversation.divider = entries.first().map(|(key, _)| Divider::At(*key));
-        let (Some((first, entry)), Some((last, _))) = (entries.first(), entries.last()) else {
-            return;
-        };
+        let Some((first_key, first_entry)) = entries.first() else { return };
+        let Some((last_key, _)) = entries.last() else { return };
 
+        // A timeline must have no gaps. If the page doesn't reach the loaded entries, it replaces
+        // them.
         let timeline = &mut conversation.timeline;
-        if has_more && timeline.oldest().is_none_or(|oldest| *last < oldest) {
-            timeline.detach_at(*first, entry.clone());
+        let leaves_gap = has_more && timeline.oldest().is_none_or(|oldest| *last_key < oldest);
+        if leaves_gap {
+            timeline.detach_at(*first_key, first_entry.clone());
         }
         for (key, entry) in entries {
             timeline.insert(key, entry);
@@ -234,7 +267,11 @@ impl Navigation {
         conversations.load_older(session);
     }
 
-    /// Ends the hold if the screen allows it. Returns the lowest entry on screen then, if there is one.
+    /// Releases the hold if the screen is at the first unread message, or has no unread message
+    /// above it.
+    ///
+    /// Returns `None` unless this call has released the hold. Otherwise the inner value is the
+    /// lowest entry on screen, if the screen shows any.
     pub(crate) fn release_if_caught_up(
         &mut self,
         screen: &Screen,
@@ -248,6 +285,7 @@ impl Navigation {
             return None;
         }
 
+        // Wait until the front end has scrolled to the focus, if that entry is still loaded.
         let focus = self.focus.filter(|focus| conversation.timeline.get(focus.entry).is_some());
         let is_at_focus = focus.is_some_and(|focus| screen.contains(focus.entry));
         if state.hold == Hold::Scrolling && focus.is_some() && !is_at_focus {
@@ -255,52 +293,98 @@ impl Navigation {
         }
 
         state.hold = Hold::UnreadAbove;
-        let range = screen.range(conversation, preferences);
-        let is_caught_up = match (current_divider(conversation), range) {
-            _ if is_at_focus && focus.is_some_and(|focus| focus.is_first_unread) => true,
-            (None, _) => true,
-            (Some(unread), Some((top, _))) => {
-                !has_unread_above(top, &unread, conversation, preferences, session)
-            }
-            (Some(_), None) => false,
-        };
-        is_caught_up.then(|| {
-            state.hold = Hold::Released;
-            range.map(|(_, lowest)| lowest)
-        })
+        let shown_range = screen.range(conversation, preferences);
+        let is_at_first_unread = is_at_focus && focus.is_some_and(|focus| focus.is_first_unread);
+        let is_caught_up = is_at_first_unread
+            || match (current_divider(conversation), shown_range) {
+                // Nothing is unread.
+                (None, _) => true,
+                (Some(divider), Some((top, _))) => {
+                    !has_unread_above(top, &divider, conversation, preferences, session)
+                }
+                // The front end has not reported any entry on screen.
+                (Some(_), None) => false,
+            };
+        if !is_caught_up {
+            return None;
+        }
+
+        state.hold = Hold::Released;
+        Some(shown_range.map(|(_, lowest)| lowest))
     }
 }
 
-/// Where the unread messages start, given also what was read here and the server may not know yet.
-fn current_divider(conversation: &Conversation) -> Option<Divider> {
-    Some(match (conversation.unread_divider()?, conversation.read) {
-        (Divider::At(first), Some(read))
-            if first <= read && Some(read) < conversation.counts.newest =>
-        {
-            Divider::At(Key { seq: read.seq.saturating_add(1), ..read })
-        }
-        (divider, _) => divider,
-    })
+/// The divider for a conversation that is being opened: at its marked message or at its first
+/// unread one, whichever is earlier. `None` if it has neither.
+fn opening_divider(conversation: &Conversation, marked_key: Option<Key>) -> Option<Divider> {
+    let divider = current_divider(conversation);
+    if let Some(key) = marked_key
+        && divider.as_ref().is_none_or(|divider| divider.is_read(key))
+    {
+        return Some(Divider::At(key));
+    }
+    divider
 }
 
+/// Where the unread messages start now, or `None` if there are none. It includes what was read on
+/// this device, which the server may not know yet.
+fn current_divider(conversation: &Conversation) -> Option<Divider> {
+    let divider = conversation.unread_divider()?;
+
+    // The user has read the server's first unread message, but not yet the newest message.
+    if let Divider::At(first_unread) = divider
+        && let Some(read) = conversation.read
+        && first_unread <= read
+        && conversation.counts.newest.is_some_and(|newest| read < newest)
+    {
+        return Some(Divider::At(just_after(read)));
+    }
+    Some(divider)
+}
+
+/// Selects the page of messages that starts at a divider.
+fn page_from(divider: Divider, session: &Session) -> Selection {
+    match divider {
+        // `RoomAfter` excludes its own key.
+        Divider::At(key) => Selection::RoomAfter { key: just_before(key), limit: PAGE },
+        // Only the read position is known, so the server has to find the first unread message.
+        Divider::Below(ReadUpto { since, seen, .. }) => {
+            Selection::FirstUnread { reader: session.me(), since, seen, limit: PAGE }
+        }
+    }
+}
+
+/// Whether an unread message may lie above `top`, which is the first entry on screen.
 fn has_unread_above(
     top: EntryId,
-    unread: &Divider,
+    divider: &Divider,
     conversation: &Conversation,
     preferences: &Preferences,
     session: &Session,
 ) -> bool {
     let timeline = &conversation.timeline;
-    let above = timeline.newest_first().skip_while(|entry| entry.id != top).skip(1);
     let is_by_other =
         |entry: &RawEntry| entry.message().is_some_and(|message| message.author != session.me());
-    let mut above = above.filter(|entry| is_by_other(entry) && preferences.is_wanted(entry));
-    let unloaded = timeline.oldest().filter(|_| timeline.above() != OlderEntries::Nothing);
-    let previous = above.next().and_then(|entry| entry.key).or(unloaded.map(just_before));
-    previous.is_some_and(|key| !unread.is_read(key))
+
+    // Only the nearest visible message of another user above the screen is checked.
+    let mut above = timeline.newest_first().skip_while(|entry| entry.id != top).skip(1);
+    let nearest = above.find(|entry| is_by_other(entry) && preferences.is_wanted(entry));
+    let loaded_key = nearest.and_then(|entry| entry.key);
+
+    // If none is loaded, assume that one directly precedes the loaded entries, unless the
+    // conversation starts with those.
+    let has_older = timeline.above() != OlderEntries::Nothing;
+    let assumed_key = if has_older { timeline.oldest().map(just_before) } else { None };
+
+    loaded_key.or(assumed_key).is_some_and(|key| !divider.is_read(key))
 }
 
-/// The greatest key before this one.
+/// The key that sorts directly before this one. It need not belong to an event.
 const fn just_before(key: Key) -> Key {
     Key { seq: key.seq.saturating_sub(1), ..key }
+}
+
+/// The key that sorts directly after this one. It need not belong to an event.
+const fn just_after(key: Key) -> Key {
+    Key { seq: key.seq.saturating_add(1), ..key }
 }

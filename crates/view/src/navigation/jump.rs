@@ -1,8 +1,13 @@
 //! A *jump* opens a linked message at its position in the history, however old it is.
 //!
-//! The message is read first, so that a bad link changes nothing. Then its conversation opens. If
-//! the message is not among the loaded entries, the pages around it replace them, and the user
-//! pages forward or returns to the newest.
+//! Unless the message is loaded already, it is fetched first, so that a bad link changes nothing.
+//! Then its conversation opens. If the message is not among the loaded entries, the pages around it
+//! replace them. Finally the message gets the *focus*, which makes the front end scroll to it. From
+//! there the user pages forward, or returns to the newest entries.
+//!
+//! The view drives a jump by calling [`Navigation::poll_jump`], and executes the [`JumpStep`]s that
+//! it returns. If Activity (see `attention`) is on, a reply may appear only in its thread. A jump
+//! to such a reply opens that thread instead.
 
 use chatty_protocol::client::{Failure, Ticket};
 use chatty_protocol::event::Identity;
@@ -23,9 +28,10 @@ use crate::requests::messages::MessageRequest;
 use crate::session::Session;
 use crate::tr;
 
-/// A message that is being opened.
+/// A jump that is under way.
 #[derive(Clone, Debug)]
 pub(crate) struct Jump {
+    /// The message that the link names.
     message: Identity,
     stage: Stage,
     /// Whether the jump opens the message's thread instead of the message itself.
@@ -35,14 +41,17 @@ pub(crate) struct Jump {
 /// What a jump is waiting for, in the order in which the stages occur.
 #[derive(Clone, Debug)]
 enum Stage {
-    /// Waiting for the conversation list.
+    /// Nothing has been requested yet. If the message is not loaded, the jump stays here until the
+    /// server has sent the conversation list.
     Starting,
-    /// Reading the message with this request. Leaving this conversation cancels the jump.
-    Finding(Ticket, ConversationId),
-    /// Opening the message's conversation. Holds the message as the server sent it.
-    Opening(ConversationId, Line),
-    /// Loading the pages around the message.
-    Surrounding(ConversationId),
+    /// Fetching the message with the request `ticket`. Leaving the conversation `from`, which was
+    /// active when that was sent, cancels the jump.
+    Finding { ticket: Ticket, from: ConversationId },
+    /// Opening the message's conversation. `line` is the message as the server sent it.
+    Opening { conv: ConversationId, line: Line },
+    /// The message is in this conversation's timeline, and gets the focus once the pages around it
+    /// have loaded.
+    Focusing(ConversationId),
 }
 
 /// What a jump needs from the rest of the view.
@@ -51,7 +60,8 @@ pub(crate) enum JumpStep {
     Open(ConversationId),
     /// Replace this conversation's entries with the pages around this message.
     LoadAround(ConversationId, Line),
-    /// Open this thread of the active conversation, at this reply if there is one.
+    /// Open the thread of the active conversation that starts with this message. Scroll to the
+    /// given reply, or without one to the first unread reply.
     OpenThread(MessageRef, Option<Box<RawEntry>>),
     /// The jump has ended at its message, so the scroll position is outdated.
     Arrived,
@@ -79,9 +89,11 @@ impl Navigation {
         }
     }
 
-    /// Cancels a jump that has yet to reach its conversation, and returns its link.
+    /// Cancels a jump that has not switched to its message's conversation yet, and returns its
+    /// link. Returns `None` if there is no such jump.
     pub(crate) fn cancel_switch(&mut self) -> Option<String> {
-        let is_early = |jump: &mut Jump| matches!(jump.stage, Stage::Starting | Stage::Finding(..));
+        let is_early =
+            |jump: &mut Jump| matches!(jump.stage, Stage::Starting | Stage::Finding { .. });
         self.jump.take_if(is_early).map(|jump| link::format(jump.message))
     }
 
@@ -93,12 +105,14 @@ impl Navigation {
     }
 
     /// Whether the active conversation is about to scroll elsewhere, so that what is on screen does
-    /// not count as read.
+    /// not count as read. This is false while the message is being fetched, when the link may still
+    /// turn out to be bad.
     pub(crate) fn is_jumping(&self) -> bool {
-        self.jump.as_ref().is_some_and(|jump| !matches!(jump.stage, Stage::Finding(..)))
+        self.jump.as_ref().is_some_and(|jump| !matches!(jump.stage, Stage::Finding { .. }))
     }
 
-    /// Advances the jump until it has to wait, or needs the returned step to be taken.
+    /// Advances the jump. Returns a step for the caller to execute before it polls again, or `None`
+    /// if the jump has to wait or is over.
     pub(crate) fn poll_jump(
         &mut self,
         follower: &Follower,
@@ -108,13 +122,15 @@ impl Navigation {
         session: &mut Session,
     ) -> Option<JumpStep> {
         let active = conversations.active_id()?;
+
+        // The jump is taken out here, so any return that doesn't put it back ends it.
         let Jump { message, stage, is_to_thread } = self.jump.take()?;
         if messages.deleted().contains(&message) {
             conversations.show_in_active(EntryKind::Error, deleted_text(), session);
             return None;
         }
 
-        // A reply that stays in its thread can only be shown there.
+        // Open a reply's thread if the caller asked for that, or if the reply appears only there.
         if let Some(entry) = target_entry(message, &stage, active, conversations, session)
             && (is_to_thread || entry.attention.is_thread_only)
             && let Some(reply) = entry.reply
@@ -123,54 +139,64 @@ impl Navigation {
             return Some(JumpStep::OpenThread(reply.root, at_reply));
         }
 
-        let (stage, step) = match stage {
+        let (next_stage, step) = match stage {
+            // The holder is an open conversation that has the message in its timeline.
             Stage::Starting => match conversations.holder_of(message, session) {
                 Some(conv) if conv == active => {
-                    return self.focus(conv, message, preferences, conversations, session);
+                    return self.focus_or_wait(conv, message, preferences, conversations, session);
                 }
-                Some(conv) => (Stage::Surrounding(conv), Some(JumpStep::Open(conv))),
+                Some(conv) => (Stage::Focusing(conv), Some(JumpStep::Open(conv))),
+                // The server has yet to send the conversation list.
                 None if follower.is_waiting() => (Stage::Starting, None),
                 None => {
                     // A request names a direct conversation by its room ID too.
                     let conv = ConversationId::Room(message.room);
                     let selection = Selection::These(vec![message.into()]);
                     read_messages(conv, MessageRequest::Jump, selection, session);
-                    (Stage::Finding(session.last_ticket(), active), None)
+                    (Stage::Finding { ticket: session.last_ticket(), from: active }, None)
                 }
             },
-            // The user has switched conversations.
-            Stage::Finding(_, conv) | Stage::Opening(conv, _) | Stage::Surrounding(conv)
+            // The user has switched conversations, which cancels the jump.
+            Stage::Finding { from: conv, .. }
+            | Stage::Opening { conv, .. }
+            | Stage::Focusing(conv)
                 if conv != active =>
             {
                 return None;
             }
-            Stage::Finding(..) => (stage, None),
-            Stage::Opening(conv, line) => {
+            // `on_jump_target` ends this stage.
+            Stage::Finding { .. } => (stage, None),
+            Stage::Opening { conv, line } => {
                 let conversation = conversations.get(&conv)?;
-                match conversation.status {
-                    ConversationStatus::Open
-                        if conversation.timeline.below() != NewerEntries::Loading =>
-                    {
-                        if conversation.timeline.message(message.into()).is_some() {
-                            return self.focus(conv, message, preferences, conversations, session);
-                        }
-                        (Stage::Surrounding(conv), Some(JumpStep::LoadAround(conv, line)))
-                    }
-                    ConversationStatus::Open | ConversationStatus::Opening => {
-                        (Stage::Opening(conv, line), None)
-                    }
+                let timeline = &conversation.timeline;
+                let is_loading = match conversation.status {
+                    ConversationStatus::Opening => true,
+                    ConversationStatus::Open => timeline.below() == NewerEntries::Loading,
+                    // The conversation could not be opened.
                     ConversationStatus::Listed | ConversationStatus::Removed(_) => return None,
+                };
+
+                if is_loading {
+                    (Stage::Opening { conv, line }, None)
+                } else if timeline.message(message.into()).is_some() {
+                    return self.focus_or_wait(conv, message, preferences, conversations, session);
+                } else {
+                    (Stage::Focusing(conv), Some(JumpStep::LoadAround(conv, line)))
                 }
             }
-            Stage::Surrounding(conv) => {
-                return self.focus(conv, message, preferences, conversations, session);
+            Stage::Focusing(conv) => {
+                return self.focus_or_wait(conv, message, preferences, conversations, session);
             }
         };
-        self.jump = Some(Jump { message, stage, is_to_thread });
+        self.jump = Some(Jump { message, stage: next_stage, is_to_thread });
         step
     }
 
-    /// Handles the response with a link's message, and returns the conversation to switch to.
+    /// Handles the response to the request for a link's message. `page` is `Err(None)` if the
+    /// response was neither a page nor a failure.
+    ///
+    /// Returns the conversation to switch to. Returns `None` if no jump awaits this response, or if
+    /// the message was not found, in which case it shows an error.
     pub(crate) fn on_jump_target(
         &mut self,
         ticket: Ticket,
@@ -181,7 +207,7 @@ impl Navigation {
     ) -> Option<ConversationId> {
         let active = conversations.active_id();
         let is_awaited = |jump: &mut Jump| match jump.stage {
-            Stage::Finding(awaited, from) => awaited == ticket && active == Some(from),
+            Stage::Finding { ticket: awaited, from } => awaited == ticket && active == Some(from),
             _ => false,
         };
         let Jump { message, is_to_thread, .. } = self.jump.take_if(is_awaited)?;
@@ -192,19 +218,22 @@ impl Navigation {
         {
             let name = conversations.name_for(conv, line, session);
             let conversation = conversations.get_or_insert(conv, &name);
+            // The ID came from the server, and is not a guess from the name.
             conversation.has_its_id = true;
 
             // The server sent the message, so an earlier removal no longer applies.
             if matches!(conversation.status, ConversationStatus::Removed(_)) {
                 conversation.status = ConversationStatus::Listed;
             }
-            self.jump =
-                Some(Jump { message, stage: Stage::Opening(conv, line.clone()), is_to_thread });
+
+            let stage = Stage::Opening { conv, line: line.clone() };
+            self.jump = Some(Jump { message, stage, is_to_thread });
             return Some(conv);
         }
 
         let text = match page {
             _ if messages.deleted().contains(&message) => deleted_text(),
+            // A complete page includes everything that any server has stored.
             Ok(page) if page.complete => {
                 tr!("view-jump-missing", "That message has expired, or does not exist.")
             }
@@ -212,6 +241,8 @@ impl Navigation {
                 "view-jump-not-synced",
                 "That message has expired, or has not reached this server yet."
             ),
+            // A server without annotations is too old for this request, so its refusal says nothing
+            // about access.
             Err(Some(failure)) if is_temporary(failure) || !session.has_annotations() => {
                 tr!("view-jump-failed", "That message could not be opened: {failure}", failure)
             }
@@ -224,8 +255,10 @@ impl Navigation {
         None
     }
 
-    /// Focuses a message, or waits for the pages that are still loading.
-    fn focus(
+    /// Gives a loaded message the focus, and returns [`JumpStep::Arrived`]. While the pages around
+    /// the message are loading, it puts the jump back instead. The jump ends without a step if the
+    /// message is gone or its author is blocked.
+    fn focus_or_wait(
         &mut self,
         conv: ConversationId,
         message: Identity,
@@ -238,8 +271,8 @@ impl Navigation {
         if timeline.above() == OlderEntries::Loading
             || matches!(timeline.below(), NewerEntries::Paging(_))
         {
-            self.jump =
-                Some(Jump { message, stage: Stage::Surrounding(conv), is_to_thread: false });
+            // If the jump led to a thread, `poll_jump` would have opened that already.
+            self.jump = Some(Jump { message, stage: Stage::Focusing(conv), is_to_thread: false });
             return None;
         }
 
@@ -254,10 +287,11 @@ impl Navigation {
             return None;
         }
 
-        let entry = entry.id;
+        let entry_id = entry.id;
+        // The counter of entry IDs also serves as a number that grows with each focus.
         let serial = conversations.next_entry_id().0;
-        self.focus = Some(Focus { entry, serial, is_first_unread: false });
-        self.first_unread.on_jumped();
+        self.focus = Some(Focus { entry: entry_id, serial, is_first_unread: false });
+        self.first_unread.hold_for_scrolling();
         Some(JumpStep::Arrived)
     }
 
@@ -271,14 +305,17 @@ impl Navigation {
         if conversations.active_id() == Some(conv) {
             self.focus = None;
             self.first_unread.on_latest();
+
+            // Cancel a jump that has already reached this conversation.
             self.jump
-                .take_if(|jump| matches!(jump.stage, Stage::Opening(..) | Stage::Surrounding(_)));
+                .take_if(|jump| matches!(jump.stage, Stage::Opening { .. } | Stage::Focusing(_)));
         }
 
         let Some(conversation) = conversations.get_mut(&conv) else { return };
         if conversation.timeline.has_unloaded_newer() {
             conversation.timeline.clear();
             conversation.timeline.set_below(NewerEntries::Loading);
+            // Without a key, this requests the newest page.
             conversations.load_page(conv, None, session);
         }
     }
@@ -298,10 +335,10 @@ fn target_entry(
     }
 
     match stage {
-        Stage::Opening(conv, line) if *conv == active => {
+        Stage::Opening { conv, line } if *conv == active => {
             entry_text::entry(conversations.next_entry_id(), line, Some(session.me()))
         }
-        Stage::Starting | Stage::Surrounding(_)
+        Stage::Starting | Stage::Focusing(_)
             if conversations.holder_of(message, session) == Some(active) =>
         {
             let entry = conversations.active()?.timeline.message(message.into())?.clone();

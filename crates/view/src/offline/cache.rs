@@ -1,10 +1,15 @@
 //! The offline cache: copies of the conversation list, the members, full names and the latest
-//! messages, to show while there is no server. It watches the client's events and emits
-//! [`CacheWrite`]s, which the front end applies to its storage.
+//! messages, to show while there is no server.
+//!
+//! [`Cache`] watches the client's events and updates, and classifies each as a [`Change`], which
+//! schedules a *save*. A save emits [`CacheWrite`]s, which the front end applies to its storage. It
+//! always writes the conversation list, and the other [`Record`]s only if they have changed. A
+//! conversation's *page* is its latest messages, which [`Pages`] keeps current.
 //!
 //! The cache is only for display. The client state machine never sees it, so it moves no cursor,
 //! and its entries are never marked as read. Nothing is stored before a server has sent the
-//! conversation list and the cluster's policy.
+//! conversation list and the cluster's [`OfflinePolicy`], which says for how long data may be
+//! stored.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -26,7 +31,7 @@ use chatty_protocol::features::timeline::activity::ActivityUpdate;
 use chatty_protocol::features::timeline::annotations::MessagesStale;
 use chatty_protocol::features::timeline::compare::ChangedRanges;
 use chatty_protocol::features::timeline::conversations::ConversationsUpdate;
-use chatty_protocol::id::RoomId;
+use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::{ACTIVITY_SINCE, Code, Line, RawUpdate};
 use chatty_protocol::time::Time;
 use chatty_protocol::types::message::MessageUpdate;
@@ -45,8 +50,8 @@ use crate::people::profiles::{Profiles, StoredName};
 use crate::rooms::described_by;
 use crate::session::Session;
 
-/// The `listed_at` of a conversation that was restored from the cache. It precedes every server's
-/// list, so the first such list replaces it.
+/// The [`Conversation::listed_at`] of a conversation that was restored from the cache. It is lower
+/// than the ticket of any server's list, so the first such list replaces the cached one.
 pub(crate) const LISTED_BY_CACHE: Ticket = Ticket(0);
 
 /// How many of the most recent conversations are in the stored list.
@@ -55,7 +60,8 @@ const LISTED_MAX: usize = 2000;
 const PAGES_MAX: usize = 200;
 /// The delay before changes are stored. Removals are stored at once.
 const SAVE_DELAY: Duration = Duration::from_secs(1);
-/// The updates that are stored with the list.
+/// The numbers of the updates that describe the account or the whole chat, and are stored with the
+/// conversation list.
 const STORED_UPDATES: [u16; 6] = [
     NotifyAllRooms::NUMBER,
     Favourites::NUMBER,
@@ -68,7 +74,8 @@ const STORED_UPDATES: [u16; 6] = [
 /// What has happened to the cache's content, from the least to the most urgent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Change {
-    /// There are more messages or other unread counts, or a server has confirmed the content.
+    /// Nothing stored has to be dropped: there are more messages, the unread counts differ, or a
+    /// server has confirmed the content.
     Addition,
     /// Something has a newer version, such as an edited message.
     Replacement,
@@ -82,38 +89,46 @@ impl Change {
     }
 }
 
+/// The state of the cache in memory: the content that the rest of the view does not hold, and what
+/// remains to be written.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cache {
+    /// The latest messages of each cached conversation.
     pages: Pages,
-    /// The latest of each of [`STORED_UPDATES`].
-    updates: BTreeMap<u16, RawUpdate>,
-    /// The latest update of each kind that describes a room, such as whether it is archived.
+    /// The latest update of each of the [`STORED_UPDATES`], by its number.
+    account_updates: BTreeMap<u16, RawUpdate>,
+    /// The latest updates that describe rooms, such as whether one is archived, by room and update
+    /// number.
     room_updates: BTreeMap<(RoomId, u16), RawUpdate>,
     /// The rooms whose members or topic have changed since they were stored.
     unsaved_rooms: BTreeSet<ConversationId>,
-    /// The full names that this run has stored.
-    names: Vec<StoredName>,
-    /// See [`OfflinePolicy::days`].
-    days: u32,
+    /// The users' full names as of this run's last save.
+    saved_names: Vec<StoredName>,
+    /// The number of days after which a record expires. With 0, nothing may be stored.
+    expiry_days: u32,
     /// When the next save is due, or `None` if nothing has changed.
     save_at: Option<Time>,
-    /// The conversations of the last [`CacheWrite::Retain`], or `None` if the next save must send
-    /// one in any case.
+    /// The conversations whose records the last [`CacheWrite::Retain`] kept, or `None` if the next
+    /// save must send a `Retain` in any case.
     retained: Option<BTreeSet<ConversationId>>,
     /// Whether the current server has sent the list and the policy.
     is_ready: bool,
-    /// The writes of the latest input, until the front end takes them.
+    /// The writes that the front end has yet to take with [`Self::poll_write`].
     writes: VecDeque<CacheWrite>,
 }
 
 impl Cache {
-    /// Lists the stored conversations. Returns the cache and the stored updates.
+    /// Rebuilds the cache from the stored records, and puts their content into `profiles`,
+    /// `conversations` and `session`. Also returns the stored updates, which the caller applies as
+    /// if a server had sent them.
     pub(crate) fn restore(
         stored: &[Vec<u8>],
         profiles: &mut Profiles,
         conversations: &mut Conversations,
         session: &mut Session,
     ) -> (Self, Vec<RawUpdate>) {
+        // The list comes first, because the other records refer to its conversations. Without a
+        // list they are ignored.
         let records = stored.iter().filter_map(|bytes| Record::decode(bytes));
         let (mut lists, others): (Vec<_>, Vec<_>) =
             records.partition(|record| matches!(record, Record::List(_)));
@@ -123,8 +138,9 @@ impl Cache {
 
         for listing in list.conversations {
             let conv = listing.id.clone().into();
-            // The stored list can be older than the closing.
+            // The user may have closed the conversation after the list was stored.
             if !conversations.closed().contains(&conv) {
+                // The listing replaces the empty name.
                 listing.restore(conversations.get_or_insert(conv, ""));
             }
         }
@@ -135,8 +151,11 @@ impl Cache {
                     let page = CachedPage::stored(lines, has_older, extent);
                     cache.pages.all.insert(conv.into(), page);
                 }
+                // The two `Earlier` variants are the formats of earlier releases.
                 Record::EarlierPage(conv, lines, has_older) => {
-                    cache.pages.all.insert(conv.into(), CachedPage::stored(lines, has_older, None));
+                    let extent = None;
+                    let page = CachedPage::stored(lines, has_older, extent);
+                    cache.pages.all.insert(conv.into(), page);
                 }
                 Record::Room(conv, details) => {
                     if let Some(conversation) = conversations.get_mut(&conv.into()) {
@@ -150,30 +169,34 @@ impl Cache {
         (cache, list.updates)
     }
 
-    /// A conversation's messages, oldest first, and whether it has older ones.
+    /// A conversation's cached messages, oldest first, and whether it has older ones. `None` if the
+    /// conversation has no page.
     pub(crate) fn page(&self, conv: ConversationId) -> Option<(&[Line], bool)> {
         self.pages.all.get(&conv).map(|page| (page.lines.as_slice(), page.has_older))
     }
 
+    /// When [`Self::advance`] next has something to do.
     pub(crate) fn deadline(&self) -> Option<Time> {
         let save_at = if self.is_ready { self.save_at } else { None };
         save_at.into_iter().chain(self.pages.deadline()).min()
     }
 
+    /// Takes the next write for the front end to apply.
     pub(crate) fn poll_write(&mut self) -> Option<CacheWrite> {
         self.writes.pop_front()
     }
 
-    /// Forgets everything, here and in storage.
+    /// Forgets the cached messages and names, and has the front end delete all records.
     pub(crate) fn clear(&mut self) {
         self.pages = Pages::default();
         self.unsaved_rooms = BTreeSet::new();
-        self.names = Vec::new();
+        self.saved_names = Vec::new();
         self.retained = None;
         self.writes = [CacheWrite::Retain(Vec::new())].into();
     }
 
-    /// Notes that a conversation has changed in a way that no update may report.
+    /// Has a conversation's page checked again soon, because it has changed in a way that no update
+    /// may report.
     pub(crate) fn mark_outdated(&mut self, conv: ConversationId) {
         self.pages.mark_outdated(conv);
     }
@@ -181,11 +204,12 @@ impl Cache {
     /// Removes a conversation's messages, here and in storage.
     pub(crate) fn discard(&mut self, conv: ConversationId, session: &Session) {
         self.pages.discard(conv);
-        self.on_change(Change::Removal, session);
+        self.schedule_save(Change::Removal, session);
     }
 
-    /// Schedules a save, unless an earlier one is already scheduled.
-    fn on_change(&mut self, change: Change, session: &Session) {
+    /// Schedules a save as soon as this kind of change requires, unless an earlier save is already
+    /// scheduled.
+    fn schedule_save(&mut self, change: Change, session: &Session) {
         // A `Retain` must precede every write that drops something from a record.
         if change != Change::Addition {
             self.retained = None;
@@ -195,27 +219,34 @@ impl Cache {
             Change::Addition | Change::Replacement => SAVE_DELAY,
             Change::Removal => Duration::ZERO,
         };
-        let at = session.now() + delay;
-        self.save_at = Some(self.save_at.map_or(at, |before| before.min(at)));
+        let due_at = session.now() + delay;
+        self.save_at = Some(self.save_at.map_or(due_at, |scheduled| scheduled.min(due_at)));
     }
 
+    /// Applies a client event to the cache, and schedules a save if the event affects it.
     pub(crate) fn on_event(&mut self, event: &ClientEvent, session: &mut Session) {
         let change = match event {
             ClientEvent::Attached(_) => {
                 // An older server can't say whether the cluster allows a cache.
                 let knows_policy = session.server_minor() >= Some(ACTIVITY_SINCE);
-                self.days = if knows_policy { OfflinePolicy::default().days } else { 0 };
-                self.updates.clear();
+                self.expiry_days = if knows_policy { OfflinePolicy::default().days } else { 0 };
+
+                // The new server sends these updates again.
+                self.account_updates.clear();
                 self.room_updates.clear();
                 self.pages.on_attached(session.now());
+
+                // The new server's list or policy may remove something.
                 Change::Removal
             }
             ClientEvent::Line { line, .. } | ClientEvent::Direct { line, .. } => {
                 let Some(conv) = session.conversation_of(line) else { return };
-                if line.identity().is_some() {
+                let is_message = line.identity().is_some();
+                if is_message {
                     self.pages.on_message(conv, line);
                     Change::Addition
                 } else {
+                    // Other entries, such as a join or a new topic, may change the room's details.
                     self.unsaved_rooms.insert(conv);
                     Change::Replacement
                 }
@@ -236,9 +267,10 @@ impl Cache {
             }
             _ => return,
         };
-        self.on_change(change, session);
+        self.schedule_save(change, session);
     }
 
+    /// Removes one message, here and in storage.
     pub(crate) fn remove_message(
         &mut self,
         conv: ConversationId,
@@ -246,9 +278,10 @@ impl Cache {
         session: &Session,
     ) {
         self.pages.remove_message(conv, message);
-        self.on_change(Change::Removal, session);
+        self.schedule_save(Change::Removal, session);
     }
 
+    /// Passes a response to [`Pages`], which ignores all but those to its own requests.
     fn on_response(
         &mut self,
         ticket: Ticket,
@@ -256,10 +289,12 @@ impl Cache {
         session: &mut Session,
     ) {
         if let Some(change) = self.pages.on_response(ticket, response, session) {
-            self.on_change(change, session);
+            self.schedule_save(change, session);
         }
     }
 
+    /// Applies an update from the server to the cache, and schedules a save if the update affects
+    /// it.
     pub(crate) fn on_update(
         &mut self,
         update: &RawUpdate,
@@ -267,14 +302,15 @@ impl Cache {
         session: &Session,
     ) {
         let change = if STORED_UPDATES.contains(&update.number) {
-            self.updates.insert(update.number, update.clone());
+            self.account_updates.insert(update.number, update.clone());
+            // A user who becomes an external member loses sight of rooms and people.
             Change::removal_if(update.number == ExternalStatus::NUMBER, Change::Replacement)
         } else if let Some(room) = described_by(update) {
             self.room_updates.insert((room, update.number), update.clone());
             Change::Replacement
         } else if let Some(policy) = OfflinePolicy::read(update) {
-            let has_changed = self.days != policy.days;
-            self.days = policy.days;
+            let has_changed = self.expiry_days != policy.days;
+            self.expiry_days = policy.days;
             if has_changed && self.is_ready {
                 // Everything is stored again with the new expiry.
                 self.clear();
@@ -284,12 +320,15 @@ impl Cache {
             self.room_updates.retain(|(room, _), _| !list.gone.contains(room));
             Change::removal_if(!list.gone.is_empty(), Change::Addition)
         } else if let Some(result) = ChangedRanges::read(update) {
+            // The server has compared the pages with its own messages. The response that follows
+            // this update schedules the save.
             return self.pages.on_compared(result);
         } else if update.number == ActivityUpdate::NUMBER {
+            // The stored unread counts include mentions and threads.
             Change::Addition
         } else if let Some(list) = ProfileList::read(update) {
-            let is_deleted = list.profiles.iter().any(|profile| profile.is_deleted);
-            Change::removal_if(is_deleted, Change::Replacement)
+            let has_deleted_account = list.profiles.iter().any(|profile| profile.is_deleted);
+            Change::removal_if(has_deleted_account, Change::Replacement)
         } else if let Some(members) = MembersUpdate::read(update) {
             self.unsaved_rooms.insert(ConversationId::Room(members.room));
             Change::Addition
@@ -298,24 +337,38 @@ impl Cache {
             self.pages.on_update(conv, &changed);
             Change::removal_if(changed.annotations.is_deleted, Change::Replacement)
         } else if let Some(MessagesStale { room, erased, .. }) = MessagesStale::read(update) {
-            let affected = match room {
-                Some(room) => conversations.in_room(room, session).into_iter().collect::<Vec<_>>(),
-                None => self.pages.all.keys().copied().collect(),
-            };
-            for conv in affected {
-                self.pages.mark_outdated(conv);
-            }
-            if let Some(account) = erased {
-                self.pages.erase(account);
-            }
+            self.on_messages_stale(room, erased, conversations, session);
             Change::Removal
         } else {
             return;
         };
-        self.on_change(change, session);
+        self.schedule_save(change, session);
     }
 
-    /// Stores what has changed and requests the next page, as far as those are due.
+    /// Marks the page of `room` as outdated, or with `None` all pages. `erased` is an account that
+    /// was deleted with its messages, which are removed at once.
+    fn on_messages_stale(
+        &mut self,
+        room: Option<RoomId>,
+        erased: Option<AccountId>,
+        conversations: &Conversations,
+        session: &Session,
+    ) {
+        let affected: Vec<ConversationId> = match room {
+            Some(room) => conversations.in_room(room, session).into_iter().collect(),
+            None => self.pages.all.keys().copied().collect(),
+        };
+        for conv in affected {
+            self.pages.mark_outdated(conv);
+        }
+
+        if let Some(account) = erased {
+            self.pages.erase(account);
+        }
+    }
+
+    /// Saves what has changed and requests the next page, as far as those are due. Both wait until
+    /// a server has sent the conversation list.
     pub(crate) fn advance(
         &mut self,
         items: &Items,
@@ -328,7 +381,9 @@ impl Cache {
         if !self.is_ready {
             return self.pages.suspend();
         }
-        if self.save_at.take_if(|at| *at <= session.now()).is_some() {
+
+        if self.save_at.is_some_and(|at| at <= session.now()) {
+            self.save_at = None;
             self.save(items, profiles, conversations, session);
         }
         self.pages.request_next(conversations, session);
@@ -342,37 +397,44 @@ impl Cache {
         conversations: &Conversations,
         session: &Session,
     ) {
-        if self.days == 0 {
+        if self.expiry_days == 0 {
             return self.clear();
         }
 
         let listed = most_recent(conversations);
-        let shown = listed.iter().filter(|(conv, _)| session.imported.shown_in(**conv).is_none());
-        let cached: Vec<_> = shown.take(PAGES_MAX).map(|(conv, _)| **conv).collect();
-        self.pages.track(&cached, conversations);
 
+        // An imported conversation whose messages appear in a direct conversation needs no page.
+        let with_own_timeline =
+            listed.iter().filter(|(conv, _)| session.imported.shown_in(**conv).is_none());
+        let with_page: Vec<_> = with_own_timeline.take(PAGES_MAX).map(|(conv, _)| **conv).collect();
+        self.pages.track(&with_page, conversations);
+
+        // The `Retain` has to precede the `Put`s.
         let names = profiles.stored_names();
-        let cached: BTreeSet<_> = cached.into_iter().collect();
+        let cached: BTreeSet<_> = with_page.into_iter().collect();
         self.retain_records(&cached, &names);
 
         let mut records = vec![self.list_record(&listed, items, conversations, session)];
-        if names != self.names && !names.is_empty() {
+        if names != self.saved_names && !names.is_empty() {
             records.push(Record::Names(names.clone()));
         }
-        self.names = names;
+        self.saved_names = names;
         self.take_unsaved(&cached, conversations, &mut records);
 
         self.writes.extend(records.iter().map(|record| CacheWrite::Put {
             key: record.key(),
             bytes: record.encode(),
-            days: self.days,
+            days: self.expiry_days,
         }));
     }
 
     /// Has the front end delete all records but the list, the names and those of the `cached`
     /// conversations. Does nothing if the last such write still applies.
     fn retain_records(&mut self, cached: &BTreeSet<ConversationId>, names: &[StoredName]) {
-        if self.retained.as_ref() == Some(cached) && names.is_empty() == self.names.is_empty() {
+        let has_same_conversations = self.retained.as_ref() == Some(cached);
+        // The record of names exists only while there are any.
+        let has_same_names_key = names.is_empty() == self.saved_names.is_empty();
+        if has_same_conversations && has_same_names_key {
             return;
         }
 
@@ -383,6 +445,8 @@ impl Cache {
         self.retained = Some(cached.clone());
     }
 
+    /// Builds the record with the `listed` conversations, and with the updates that describe the
+    /// account and its rooms.
     fn list_record(
         &self,
         listed: &[(&ConversationId, &Conversation)],
@@ -390,7 +454,7 @@ impl Cache {
         conversations: &Conversations,
         session: &Session,
     ) -> Record {
-        let mut updates: Vec<RawUpdate> = self.updates.values().cloned().collect();
+        let mut updates: Vec<RawUpdate> = self.account_updates.values().cloned().collect();
         for ((room, _), update) in &self.room_updates {
             if conversations.get(&ConversationId::Room(*room)).is_some_and(is_member) {
                 updates.push(update.clone());
@@ -404,6 +468,7 @@ impl Cache {
     }
 
     /// Adds the pages and room details that have changed to `records`, and marks them as saved.
+    /// Details are added only for the `cached` conversations.
     fn take_unsaved(
         &mut self,
         cached: &BTreeSet<ConversationId>,
