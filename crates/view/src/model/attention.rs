@@ -1,7 +1,15 @@
-//! What needs the user's attention: their Activity, threads, urgent messages, and when they are notified.
+//! What needs the user's attention: their Activity, threads, urgent messages, and when they are
+//! notified. A front end sends [`AttentionAction`]s, and draws [`ActivityState`] and the details of
+//! timeline entries that are defined here.
 //!
-//! All of it is off unless the front end calls [`View::with_activity`](crate::View::with_activity) and the server
-//! supports it. [`Snapshot::activity`](super::Snapshot::activity) says whether it is on.
+//! *Activity* is the user's inbox across all conversations. Each of its *items* is a mention, an
+//! urgent message or a followed thread, and has a read state of its own. The *panel* lists the
+//! items, or the messages that the user has saved for later. An *urgent* message asks its
+//! recipients for an acknowledgement. *Quiet hours* are a daily period without notifications.
+//!
+//! All of this is off unless the front end calls
+//! [`View::with_activity`](crate::View::with_activity) and the server supports it.
+//! [`Snapshot::activity`](super::Snapshot::activity) says whether it is on.
 
 use serde::{Deserialize, Serialize};
 
@@ -61,10 +69,13 @@ pub enum AttentionAction {
     SetSilencesUrgent(bool),
     /// Describes this device's time zone. Send it at the start. It takes the IANA name, which may be empty, and the
     /// offsets for two years: from which unix millisecond the zone is how many minutes ahead of UTC, oldest first.
+    // For example, `("Europe/Berlin", [(t0, 60), (t1, 120)])` is UTC+1 from `t0`, and UTC+2 from
+    // `t1`.
     SetTimeZone(String, Vec<(u64, i16)>),
     /// Keeps the unread messages of these conversations in [`Snapshot::unread`](super::Snapshot::unread), without reading them.
     PreviewUnread(Vec<ConversationId>),
     /// Loads those again, because edits arrive only for open conversations.
+    // "Those" are the conversations of the last `PreviewUnread`.
     RefreshUnread,
 }
 
@@ -192,6 +203,7 @@ pub struct Urgency {
     /// Whether the user has yet to acknowledge it. Offer [`AttentionAction::Acknowledge`] then.
     pub needs_my_acknowledgement: bool,
     /// For its sender, the sites that don't have it yet.
+    // A site is a group of servers at one location. It may be out of reach for a while.
     pub missing_sites: Vec<String>,
 }
 
@@ -203,6 +215,7 @@ pub struct NotificationSettings {
     /// Whether notifications are paused.
     pub do_not_disturb: DoNotDisturb,
     /// The minutes after local midnight at which quiet hours start and end.
+    // For example, `(1320, 420)` is from 22:00 to 07:00.
     pub quiet_hours: Option<(u16, u16)>,
     /// The same for Saturdays and Sundays, if those differ. Equal minutes mean the whole day.
     pub weekend_quiet_hours: Option<(u16, u16)>,

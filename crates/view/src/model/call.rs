@@ -1,4 +1,13 @@
-//! Calls. The front end has the media connection, and the view carries its signalling.
+//! Voice and video calls, as a front end sees them. Each conversation has at most one call.
+//!
+//! The front end holds the WebRTC media connection to the server, and the view only carries the
+//! signalling. To connect, the front end sends an SDP *offer* in [`CallAction::Join`], and gives it
+//! a number, the *attempt*. The server's SDP *answer*, or a failure, appears under the same number
+//! in [`CallsState::connection`].
+//!
+//! The server sends each device one shared screen and a fixed number of cameras. Each of these
+//! video streams is a *slot*, and the front end chooses whose video it carries. A *link* is a
+//! network connection, except in "a call's link", which is the URL for joining the call.
 
 use chatty_protocol::id::AccountId;
 use chatty_protocol::types::call::Ending;
@@ -12,6 +21,7 @@ use super::{Author, ConversationId};
 #[non_exhaustive]
 pub struct CallsState {
     /// Whether the last server has calls, and they are turned on.
+    // "The last server" is the current one, or the previous one while there is no connection.
     pub is_enabled: bool,
     /// Changes with each connection to a server, which needs a new media connection. `None` while there is none.
     pub attachment: Option<u32>,
@@ -59,6 +69,7 @@ pub struct CallMember {
     /// Whether their connection is lost, or is taking long to be established.
     pub is_lost: bool,
     /// Their site, if it is another.
+    // A site is a group of servers at one location. `None` means the site of the user's server.
     pub site: Option<String>,
     /// Whether the link from their server is too slow for video.
     pub lacks_video: bool,
@@ -113,6 +124,7 @@ pub enum CallAction {
     Join {
         conversation: ConversationId,
         origin: String,
+        // A random number that stays the same until the user leaves the call.
         device: u32,
         media: CallMedia,
         attempt: u32,
@@ -121,12 +133,16 @@ pub enum CallAction {
     /// Opens a connection that echoes its voice.
     Test { attempt: u32, offer: String },
     /// Changes what is sent, and whose video each slot receives. It also discards the answer.
+    // "The answer" is the SDP answer in `CallsState::connection`.
     Update {
         media: CallMedia,
+        // Whose shared screen to receive.
         #[cfg_attr(feature = "ts", ts(type = "string | null"))]
         screen: Option<AccountId>,
+        // Whose camera to receive in each slot.
         #[cfg_attr(feature = "ts", ts(type = "Array<string | null>"))]
         cameras: Vec<Option<AccountId>>,
+        // Whether the cameras are shown large.
         is_large: bool,
     },
     /// Ends a call or a test.
@@ -152,11 +168,13 @@ pub enum CallEnding {
 }
 
 impl CallEnding {
-    /// The ending in the text of a call's announcement.
+    /// Parses the ending from the text of the message that announced a call. A server appends it in
+    /// parentheses when the call ends. `None` if the text has no ending.
     pub(crate) fn in_text(text: &str) -> Option<Self> {
-        match Ending::split(text)? {
-            (_, Ending::Lasted(seconds)) => Some(Self::Lasted(seconds)),
-            (_, Ending::Declined) => Some(Self::Declined),
+        let (_announcement, ending) = Ending::split(text)?;
+        match ending {
+            Ending::Lasted(seconds) => Some(Self::Lasted(seconds)),
+            Ending::Declined => Some(Self::Declined),
             _ => Some(Self::Unanswered),
         }
     }

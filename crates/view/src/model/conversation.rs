@@ -1,6 +1,13 @@
-//! The conversations in a snapshot: a summary of each for the sidebar, and the active one with its entries and members.
+//! The conversations in a snapshot: a [`ConversationSummary`] of each for the sidebar, and the
+//! [`ActiveConversation`], which the user has open, with its entries and members.
 //!
-//! A conversation is a room, or the direct messages with one user.
+//! A conversation is a room, or the direct messages with one user. A *group conversation* is direct
+//! messages between three or more users, but has the ID of a room. An *imported* conversation comes
+//! from another chat's history. An *external member* sees only the rooms that they were added to.
+//!
+//! The view loads one range of the active conversation's history. A snapshot holds only the part of
+//! that range which the front end asks for, the [viewport](super::Viewport). The *composer* is the
+//! input field, and the *draft* is its unsent text.
 
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::members::member_list::{Person, State};
@@ -30,6 +37,7 @@ impl ConversationId {
 impl Default for ConversationId {
     /// An id that no conversation has.
     fn default() -> Self {
+        // This ID is reserved for the cluster itself.
         Self::Room(RoomId::cluster())
     }
 }
@@ -50,6 +58,7 @@ pub struct ConversationSummary {
     /// Unread mentions, highlights and direct messages. Muting leaves only mentions by name in rooms.
     pub mentions: u8,
     /// Whether it is a group that someone added the user to, which has no messages and hasn't been opened here.
+    // "Group" here means a private room that another user has created.
     pub is_new: bool,
     /// Whether it is muted.
     pub is_muted: bool,
@@ -72,8 +81,10 @@ pub struct ConversationSummary {
     #[serde(skip)]
     pub is_imported: bool,
     /// Whether it has only old, imported messages. Leave it out of the sidebar, but let the user find it. These are last.
+    // "These are last": dormant conversations come at the end of `Snapshot::conversations`.
     pub is_dormant: bool,
     /// The name of its section, which may be empty.
+    // A section is a heading in the sidebar under which rooms are grouped.
     pub section: String,
     /// One of its external members, and how many it has.
     pub external_members: Option<(Author, u32)>,
@@ -105,6 +116,7 @@ pub struct ActiveConversation {
     /// What precedes the first of them.
     pub history: HistoryState,
     /// The number of entries after the last of them.
+    // Only loaded entries count. See `has_unloaded_newer` for the others.
     pub newer: usize,
     /// Whether the loaded entries end before the newest, as after a jump to an old message. Offer
     /// [`Action::JumpToLatest`](super::Action::JumpToLatest) then. The next page loads when

@@ -1,4 +1,9 @@
 //! Credentials for programs: a room's webhooks, and the user's API tokens.
+//!
+//! A *webhook* is a secret URL through which a program posts to one room. An *API token* lets a
+//! program act as the user. Both kinds share these types, in which `room` is set for a webhook and
+//! `None` for a token. A secret appears only once, in the [`NewCredential`] that results from
+//! creating it.
 
 use chatty_protocol::id::RoomId;
 use chatty_protocol::types::secret::Secret;

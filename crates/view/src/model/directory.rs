@@ -1,4 +1,7 @@
-//! The room directory: the rooms that the user can see, joined or not.
+//! The room directory: the rooms that the user can see, joined or not. A front end shows it so that
+//! the user can browse rooms and join them.
+//!
+//! A *default room* is one that every new user joins automatically.
 
 use chatty_protocol::id::RoomId;
 use chatty_protocol::session::RoomInfo;
@@ -41,6 +44,8 @@ pub struct DirectoryRoom {
 
 impl From<RoomInfo> for DirectoryRoom {
     fn from(RoomInfo { id, name, topic, participants, .. }: RoomInfo) -> Self {
+        // `RoomInfo` does not say whether a room is archived or a default room, so those flags
+        // start as false.
         Self { id, name, topic, members: participants, ..Self::default() }
     }
 }

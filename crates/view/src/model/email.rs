@@ -1,4 +1,9 @@
-//! The user's email address, and invitations by email.
+//! The user's email address, and invitations by email. A front end draws [`EmailState`], and sends
+//! [`EmailAction`]s from its forms.
+//!
+//! A new address is *pending* until the user opens the confirmation link that is sent to it. The
+//! servers can then email the user about messages that they have missed. A *personal invitation*
+//! lets its recipient take over one imported identity.
 
 use chatty_protocol::id::AccountId;
 use chatty_protocol::types::secret::Secret;
@@ -36,6 +41,7 @@ pub enum EmailAction {
     /// Sends a confirmation link to an address, or removes the user's address.
     SetAddress {
         address: Option<String>,
+        // The account's current password.
         #[cfg_attr(feature = "ts", ts(type = "string"))]
         password: Secret,
         language: String,
@@ -43,6 +49,7 @@ pub enum EmailAction {
     /// Changes these fields of [`EmailState`].
     SetPreferences { sends_missed: bool, includes_text: bool, language: String },
     /// Mails the invitation of [`AccountState::links`](super::AccountState::links).
+    // That field holds the links of the invitation that the user has just created.
     SendInvitation { addresses: Vec<String>, language: String },
     /// Mails imported identities their personal invitations, and creates those that are missing.
     InviteIdentities {

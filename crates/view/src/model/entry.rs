@@ -1,4 +1,12 @@
-//! The entries of a conversation's timeline.
+//! The entries of a conversation's timeline, as a front end draws them.
+//!
+//! A [`TimelineEntry`] is a message, an event such as a join, or a local note such as the output of
+//! a command. One struct serves for all of these, so most of its fields are empty in any one entry.
+//! In the comments on those fields, "it" is the entry, and "the user" is the one who is logged in.
+//!
+//! [`DeliveryState`] says how far a message of the user has got towards being replicated.
+//! [`PendingChange`] marks an entry that already shows a change, such as an edit, which no server
+//! has confirmed yet.
 
 use chatty_protocol::id::Mid;
 pub use chatty_protocol::types::markup::{Alignment, TextSpan};
@@ -34,6 +42,7 @@ pub struct TimelineEntry {
     pub text: Vec<TextSpan>,
     /// The same with [tables](TextSpan::Table) and [languages](TextSpan::SourceCode), if it has any, for front ends
     /// that can draw them.
+    // "Languages" are code blocks that name their programming language.
     pub rich_text: Option<Vec<TextSpan>>,
     /// How far the user's own message has got. It is replicated only once its file is.
     pub delivery: DeliveryState,
@@ -94,6 +103,7 @@ pub struct TimelineEntry {
     #[cfg_attr(feature = "ts", ts(optional))]
     pub app: Option<super::AppEntry>,
     /// What it says in a few words, unless it is text.
+    // Set for special kinds of message, such as a poll or a forward.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "ts", ts(optional))]
     pub summary: Option<String>,
@@ -130,12 +140,15 @@ pub struct TimelineEntry {
     #[cfg_attr(feature = "ts", ts(optional))]
     pub reminder_ms: Option<u64>,
     /// Its text with the markup left in and its file's label, if it has either, for the released types.
+    // The types in `crate::released` know neither markup nor files, and show this instead of
+    // `text`. A file's label looks like `[file: plan.pdf, 1.2 MB]`.
     #[serde(skip)]
     pub(crate) unformatted: Option<Vec<Span>>,
 }
 
 impl TimelineEntry {
-    /// The text without formatting, after its file's label. See [`TextSpan::plain_text`].
+    /// The entry's text without formatting, as in [`TextSpan::plain_text`]. If the entry has a
+    /// file, the text starts with a label such as `[file: plan.pdf, 1.2 MB]`.
     pub fn plain_text(&self) -> String {
         let text = TextSpan::plain_text(&self.text);
         match &self.file {
@@ -144,13 +157,16 @@ impl TimelineEntry {
         }
     }
 
-    /// Sets its delivery state, given that of the message alone.
-    pub(crate) fn set_delivery(&mut self, state: DeliveryState) {
-        let is_file_behind = self.author.as_ref().is_some_and(|author| author.is_me)
-            && self.file.as_ref().is_some_and(|file| file.state != FileStatus::Replicated);
-        self.delivery = match state {
-            DeliveryState::Replicated if is_file_behind => DeliveryState::Stored,
-            state => state,
+    /// Sets [`Self::delivery`], given the state of the message without its file. The user's own
+    /// message counts as only stored until its file is replicated too.
+    pub(crate) fn set_delivery(&mut self, message_state: DeliveryState) {
+        let is_mine = self.author.as_ref().is_some_and(|author| author.is_me);
+        let has_unreplicated_file =
+            self.file.as_ref().is_some_and(|file| file.state != FileStatus::Replicated);
+
+        self.delivery = match message_state {
+            DeliveryState::Replicated if is_mine && has_unreplicated_file => DeliveryState::Stored,
+            other => other,
         };
     }
 }
@@ -196,6 +212,8 @@ pub enum DeliveryState {
 }
 
 /// A change to a message that waits to be sent. Of several, a deletion is shown first, then an edit, and then a reaction.
+// The derived order ranks the first three variants. A vote or a reminder is shown only if none of
+// those is pending.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[cfg_attr(feature = "ts", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]

@@ -1,4 +1,8 @@
-//! External members, who see only the rooms that they were added to, and the people in those.
+//! External members, who see only the rooms that they were added to, and the people in those rooms.
+//!
+//! An external member's access may have an end date, at which their account is suspended.
+//! [`ExternalTerms`] holds that date for front ends, and converts to and from the protocol's
+//! [`External`].
 
 use chatty_protocol::features::admin::external::External;
 use serde::{Deserialize, Serialize};
@@ -9,6 +13,7 @@ use serde::{Deserialize, Serialize};
 #[non_exhaustive]
 pub struct ExternalTerms {
     /// When the account is suspended, in Unix milliseconds.
+    // `None` if the access has no end date.
     pub ends_ms: Option<u64>,
 }
 

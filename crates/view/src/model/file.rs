@@ -1,7 +1,12 @@
-//! Attachments: what a message shows of its file, and the user's uploads.
+//! Attachments: what a message shows of its file ([`FileSummary`]), and the user's uploads.
 //!
-//! The view sends the message that describes a file, and fetches the *ticket* that authorizes its
-//! transfer. The front end transfers the bytes.
+//! The view never handles a file's bytes. It sends the message that describes the file, and fetches
+//! the *ticket*, a token that authorizes the transfer. Sending a file takes these steps:
+//!
+//! - The front end may first ask whether the size is allowed, which results in an [`UploadCheck`].
+//! - It hashes the file into a [`PreparedFile`], and passes that to the view in a [`FileMessage`].
+//! - The view lists an [`Upload`] in its snapshots. Once that has a ticket, the front end transfers
+//!   the bytes from its *source*, the local file, and sends [`UploadReport`]s.
 
 use std::sync::Arc;
 
@@ -39,6 +44,7 @@ pub struct FileSummary {
     pub state: FileStatus,
     /// Its entry in [`Snapshot::uploads`](super::Snapshot::uploads), if it has one.
     pub upload: Option<Upload>,
+    // The description from the message, from which the public fields above are derived.
     #[serde(skip)]
     attachment: Arc<Attachment>,
 }
@@ -61,7 +67,7 @@ impl FileSummary {
         }
     }
 
-    /// What a download is verified against.
+    /// The file's description as its message carries it. A download is verified against this.
     pub fn attachment(&self) -> &Attachment {
         &self.attachment
     }
@@ -166,15 +172,19 @@ const _: () = assert!(SNIFF_BYTES == 64, "update the description of `head`");
 impl PreparedFile {
     /// Converts the file to the form that a message carries. `None` if a hash is malformed.
     pub(crate) fn to_attachment(&self) -> Option<Attachment> {
-        let decode = |hash: &str| hex::decode(hash)?.try_into().ok();
+        let decode_hash = |hash: &str| hex::decode(hash)?.try_into().ok();
+
+        // The constructors of `Attachment` and `Thumbnail` compute hashes from content, which only
+        // the front end has. So both get empty content, and then the front end's values.
         let mut file = Attachment::new(&self.name, self.size, &self.head, &PieceHashes::default());
-        file.hash = decode(&self.hash)?;
+        file.hash = decode_hash(&self.hash)?;
         file.dimensions = self.dimensions.map(|(width, height)| Dimensions { width, height });
 
         if let Some((size, hash)) = &self.thumbnail {
-            let thumbnail = file.thumbnail.insert(Thumbnail::of(&[])?);
+            let mut thumbnail = Thumbnail::of(&[])?;
             thumbnail.size = *size;
-            thumbnail.hash = decode(hash)?;
+            thumbnail.hash = decode_hash(hash)?;
+            file.thumbnail = Some(thumbnail);
         }
         Some(file)
     }

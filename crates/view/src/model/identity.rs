@@ -1,4 +1,9 @@
-//! The users of imported chats.
+//! Imported identities: the users of another chat whose history was imported.
+//!
+//! An identity is the author of its imported messages, and nobody can log in as it. An account can
+//! take it over in two ways: the owner assigns it to the account, or a user accepts a *personal
+//! invitation* that was made for that identity. [`IdentitySummary`] is a row of the owner's list,
+//! and [`OfferedIdentity`] is what the recipient of such an invitation sees.
 
 use chatty_protocol::id::AccountId;
 use serde::Serialize;
@@ -34,6 +39,8 @@ pub struct IdentitySummary {
     /// The IDs of its valid personal invitations.
     pub invitations: Vec<String>,
     /// Whether it was a guest there. Its invitation then makes an external member, unless anyone can join.
+    // An external member sees only the rooms that they were added to. "Anyone can join" means that
+    // the chat requires no invitation.
     pub is_external: bool,
 }
 

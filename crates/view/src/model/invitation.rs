@@ -1,4 +1,9 @@
 //! Invitations, and the chat that they lead to.
+//!
+//! An *invitation* is a secret link that admits a limited number of people to the chat, and
+//! optionally to one room, until it expires. [`InvitationSummary`] describes one in a list, without
+//! its secret. [`ChatSummary`] has the chat's name and what the user may do there, such as invite
+//! people.
 
 use chatty_protocol::features::admin::chat_name::ChatInfo;
 use chatty_protocol::features::invite::InvitationInfo;
@@ -48,6 +53,8 @@ pub struct InvitationSummary {
 
 impl From<ChatInfo> for ChatSummary {
     fn from(ChatInfo { name, is_owner, can_invite, .. }: ChatInfo) -> Self {
+        // `ChatInfo` does not say whether the user is an administrator or an external member. The
+        // view learns that from other updates.
         Self { name, is_owner, can_administer: is_owner, can_invite, external: None }
     }
 }

@@ -1,4 +1,10 @@
-//! What surrounds a message: its quote, its reactions and its thread, and what the composer does with it.
+//! What surrounds a message on screen: its quote, its reactions and its thread, and what the
+//! composer does with it.
+//!
+//! A reply shows a [`Quote`] of the message that it answers. A [`Thread`] is a first message, its
+//! *root*, with all replies that follow from it. The *composer* is the input field and the *draft*
+//! is its unsent text, which [`ComposerMode`] can turn into an edit or a reply. A [`Focus`] tells
+//! the front end which entry to scroll to, for example after the user has followed a link.
 
 use serde::Serialize;
 
@@ -48,6 +54,8 @@ pub struct ReactionSummary {
     /// Whether the user is one of them.
     pub is_mine: bool,
     /// The nicknames of the first 10 with any [tag](Author::tag), earliest first.
+    // These are the first 10 users who reacted. A nickname includes its tag if it has one, as in
+    // `ann (bot)`.
     pub names: Vec<String>,
 }
 
@@ -85,6 +93,7 @@ pub struct Thread {
     /// What that text replies to, if not the root.
     pub composer_mode: Option<ComposerMode>,
     /// The answers and errors since that composer was last submitted. They are also in the conversation's timeline.
+    // "Answers" are the output of slash commands.
     pub notes: Vec<TimelineEntry>,
     /// Whether the user follows it.
     pub is_following: bool,
@@ -109,5 +118,6 @@ pub struct Focus {
     pub serial: u64,
     /// Whether it is the first unread entry, where a conversation or thread opens. Scroll it to the top, below its
     /// divider, and don't highlight it.
+    // The divider is the line that a front end draws between read and unread entries.
     pub is_first_unread: bool,
 }

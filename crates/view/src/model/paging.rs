@@ -1,4 +1,12 @@
-//! Alerts, and the setup of paging.
+//! Alerts, and the settings for paging people about them. This is not about pages of history.
+//!
+//! An *alert* is a message that a monitoring system posts through a *paging webhook*. It *pages* a
+//! user group: it notifies the members repeatedly, until someone acknowledges it or it is resolved.
+//! If nobody acknowledges it in time, the group's *fallback* group is paged too. A user can also
+//! receive their pages through *ntfy*, a push notification service.
+//!
+//! A timeline entry shows an alert as an [`AlertCard`]. The settings are in [`PagingState`], and
+//! [`PagingAction`]s change them.
 
 pub use chatty_protocol::features::account::ntfy::NtfyStatus;
 pub use chatty_protocol::features::room::paging::{
@@ -35,6 +43,8 @@ pub struct AlertCard {
     /// Whom it paged first.
     pub paged: Vec<Author>,
     /// The fallback group when it fired, and from which Unix millisecond that is paged.
+    // The fallback group's name as it was when the alert fired, and the time at which paging that
+    // group starts.
     pub escalation: Option<(String, u64)>,
     /// Whether the fallback group was paged at once, because nobody else could be reached.
     pub skipped_group: bool,
@@ -68,6 +78,7 @@ pub struct PagingState {
     /// The paging webhooks that concern the user, once they are [loaded](PagingAction::Load).
     pub webhooks: Vec<PagingWebhook>,
     /// The groups that have a fallback, each with it. They are loaded too.
+    // Each pair is a group's name and its fallback. `PagingAction::Load` loads these too.
     pub fallbacks: Vec<(String, Fallback)>,
     /// The user's ntfy subscription.
     pub ntfy: NtfyStatus,

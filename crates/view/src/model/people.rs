@@ -1,4 +1,9 @@
-//! Profiles, the directory of people, and custom emoji.
+//! Users' profiles, the directory in which to search for users, and the chat's custom emoji.
+//!
+//! The view fetches only what is on screen. A front end reports the visible users and searches with
+//! [`PeopleAction`]s, and reads the results as a [`PeopleState`] from
+//! [`View::people`](crate::View::people). A [`PeopleChange`] changes something on the servers, such
+//! as the user's own profile.
 
 use chatty_protocol::id::AccountId;
 use serde::{Deserialize, Serialize};
@@ -24,6 +29,8 @@ pub struct PeopleState {
     /// The chat's custom emoji.
     pub emoji: Vec<CustomEmoji>,
     /// Images are at `/images/TICKET/IMAGE` on every server.
+    // The ticket is a token that authorizes the download. `IMAGE` is the ID of a photo or of an
+    // emoji's image.
     pub image_ticket: Option<String>,
     /// The result of the latest [`PeopleChange`].
     pub change: RequestStatus,
@@ -64,7 +71,9 @@ pub struct Profile {
 }
 
 impl Profile {
-    /// The name, title, status and time zone on one line. Empty if none of them is set.
+    /// The profile on one line, such as `Ann Lee · Designer · Europe/Berlin`. It also has the
+    /// status, and says if the user is an external member or has paused notifications. Parts that
+    /// are not set are left out, so the result may be empty.
     pub fn summary(&self) -> String {
         let status = self.status.as_ref().map(|status| format!("{} {}", status.emoji, status.text));
         let pause = self

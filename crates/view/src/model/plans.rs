@@ -1,4 +1,9 @@
-//! What the user has put off: reminders, scheduled messages and drafts. Times are Unix milliseconds.
+//! The user's *plans*, which are what they have put off: reminders about messages, messages that
+//! are scheduled to be sent later, and unsent drafts. A front end draws [`PlansState`], and sends
+//! [`PlanAction`]s.
+//!
+//! Times are Unix milliseconds. A message is named by its [link](super::TimelineEntry::link), which
+//! a scheduled message has even before it is sent.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,6 +23,8 @@ pub struct PlansState {
     /// The status of the latest change.
     pub status: RequestStatus,
     /// Whether some server lacks a cancellation, so that the message may still go out.
+    // The user has cancelled a scheduled message, but the cancellation has not reached every
+    // server.
     pub may_still_be_sent: bool,
 }
 
@@ -90,13 +97,17 @@ pub enum PlanAction {
     /// Lists the plans again, and forgets the status.
     Load,
     /// Sets, moves or ends a reminder.
+    // The message's link, and the time of the reminder or `None` to end it.
     Remind(String, Option<u64>),
     /// Schedules the draft. It also works [in a thread](super::Action::InThread).
+    // The time at which to send it.
     SendLater(u64),
     /// Replaces a scheduled message by one with this text, at this time or else now.
+    // The scheduled message's link, the new text, and the new time.
     Replace(String, String, Option<u64>),
     /// Cancels a scheduled message.
     Cancel(String),
     /// Opens the thread of a [draft](DraftItem), even if its first message is gone.
+    // The draft's conversation, and its `DraftItem::thread`.
     OpenThreadDraft(ConversationId, String),
 }

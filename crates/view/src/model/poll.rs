@@ -1,4 +1,7 @@
-//! Polls.
+//! Polls. A poll is a message with a question and options, for which users vote until it is closed.
+//!
+//! Its timeline entry carries a [`PollSummary`] with the votes so far. A front end creates polls
+//! and votes with [`PollAction`]s, which name a poll by the ID of that entry.
 
 use serde::{Deserialize, Serialize};
 
@@ -37,6 +40,7 @@ pub struct PollOption {
     /// Whether the user did.
     pub is_mine: bool,
     /// The first ten of them, or more after [`PollAction::ListVoters`].
+    // "Them" are the users who chose this option.
     pub voters: Vec<Author>,
     /// Its text with links and mentions.
     pub spans: Vec<TextSpan>,

@@ -1,4 +1,7 @@
-//! What a graphical front end shows outside the timeline: failed actions, and questions.
+//! *Prompts* are what a graphical front end shows outside the timeline: notices about actions that
+//! have failed, and a question that the user must confirm before their draft is submitted.
+//!
+//! The front end draws [`PromptsState`], and passes on the user's response as a [`PromptAction`].
 
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +28,7 @@ pub struct FailedAction {
     /// It grows with each failure.
     pub id: u32,
     /// Names the action. It is empty if the reason does.
+    // Empty if `reason` already says which action failed.
     pub title: String,
     /// Why it failed.
     pub reason: String,

@@ -1,4 +1,10 @@
-//! Web Push, as far as a front end needs to know about it.
+//! The state of this device's Web Push notifications, which reach a browser while the web app is
+//! closed.
+//!
+//! The front end asks the view for the cluster's public key (VAPID, RFC 8292), and uses it to get a
+//! *subscription* from the browser. It passes that on with
+//! [`Action::SubscribePush`](super::Action::SubscribePush). The servers then send notifications to
+//! the browser vendor's *push service*, which delivers them. [`PushState`] reports on these steps.
 
 use chatty_protocol::id::AccountId;
 use serde::Serialize;

@@ -1,4 +1,10 @@
-//! What a message shows of the page or the message that it links to.
+//! What a message shows of the web page or the message that it links to.
+//!
+//! A link to a web page gets a [`PagePreviewCard`]. A link to another message gets a [`Quotation`]
+//! of that message. Each reader fetches the quoted message themselves, so they see it only if they
+//! have access. A *forward* is a message that consists of such a link and an optional comment.
+//!
+//! A quotation is not a [`Quote`](super::Quote), which is the short preview above a reply.
 
 use serde::{Deserialize, Serialize};
 
@@ -43,17 +49,23 @@ pub struct Quotation {
     /// What to show instead of a forwarded message that is not loaded.
     pub placeholder: Option<String>,
     /// The URL in a forward without a mark, which may have been pasted from another chat.
+    // "Without a mark" means that the sender did not declare the message a forward: only its text
+    // looks like one. The URL is set if the quoted message is unavailable.
     pub url: Option<String>,
 }
 
 impl Quotation {
-    /// All that it shows, as plain text. `None` if it shows nothing.
+    /// The quotation as plain text, such as `Quoting ann in #general: hello`. Without the quoted
+    /// message this is the placeholder, or `None` if there is no placeholder.
     pub fn plain_text(&self) -> Option<String> {
         let Some(author) = &self.author else { return self.placeholder.clone() };
+
         let mut text = TextSpan::plain_text(&self.text);
         if let Some(file) = &self.file {
+            // Put the file's name and size before the caption.
             text = file.attachment().text_with(&text);
         }
+
         let room = self.room.as_ref().map(|room| format!(" in #{room}")).unwrap_or_default();
         let verb = if self.is_forward { "Forwarded from" } else { "Quoting" };
         Some(format!("{verb} {}{room}: {text}", author.label()))

@@ -1,4 +1,12 @@
-//! Reporting a message, and the queue of those who handle reports.
+//! Reporting a message to moderators or administrators, and handling such reports.
+//!
+//! Filing takes two steps. [`ReportAction::Prepare`] finds out who could receive the report, and
+//! [`ReportAction::File`] sends it to the recipients that the user has chosen. The recipients see
+//! the message in their *queue* until one of them closes its reports.
+//!
+//! A report that no longer has any recipient is *returned*: it appears in the queue of the user who
+//! filed it, who may pass it on to the administrators. Actions name a message by its
+//! [link](super::TimelineEntry::link).
 
 use serde::{Deserialize, Serialize};
 
@@ -41,6 +49,7 @@ pub struct ReportedMessage {
     /// Who sent it.
     pub author: Author,
     /// Its room's name, unless it is in a conversation or a room that the user can't read.
+    // "A conversation" here means direct messages or a group conversation.
     pub room: Option<String>,
     /// Its reports.
     pub reports: Vec<ReportSummary>,

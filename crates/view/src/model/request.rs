@@ -1,4 +1,9 @@
-//! What dialogs and menus request, where the composer would take a slash command.
+//! The commands that a front end sends from its dialogs and menus. They do the same as slash
+//! commands in the composer, but need no parsing.
+//!
+//! For example, `Request::SetTopic(text)` does what `/topic` does, whatever characters `text`
+//! contains. `commands/typed.rs` converts each [`Request`] into the command that the parser would
+//! produce. In the variants, "the room" is the active conversation.
 
 use chatty_protocol::types::secret::Secret;
 use serde::Deserialize;

@@ -1,4 +1,9 @@
-//! What restricts a room besides its visibility and writers.
+//! A room's *restrictions*: the settings that correspond to IRC's channel modes, such as a key, a
+//! member limit and ban masks. They are not the restrictions of the glossary, which apply to one
+//! user. Who can join, discover and post in the room is set separately, in its [`RoomRules`].
+//!
+//! A *key* is a password for joining. A *voiced* member can post even while only moderators can. A
+//! *mask* is a `nick!user@host` pattern with wildcards, such as `spam*!*@*`.
 
 use chatty_protocol::features::room::modes::{MaskList, RoomMode, RoomModes};
 use chatty_protocol::features::room::policy::RoomRules;
@@ -56,30 +61,33 @@ pub struct RoomRestrictions {
 
 impl From<RoomModes> for RoomRestrictions {
     fn from(RoomModes { room, rules, modes, masks, voiced, .. }: RoomModes) -> Self {
-        let mut all = Self { room, rules, voiced, ..Self::default() };
+        let mut restrictions = Self { room, rules, voiced, ..Self::default() };
         for mode in modes {
             match mode {
-                RoomMode::Key(key) => all.key = key,
-                RoomMode::Limit(limit) => all.limit = limit,
-                RoomMode::TopicLocked(on) => all.is_topic_locked = on,
+                RoomMode::Key(key) => restrictions.key = key,
+                RoomMode::Limit(limit) => restrictions.limit = limit,
+                RoomMode::TopicLocked(is_locked) => restrictions.is_topic_locked = is_locked,
+                // The other modes are covered by `rules`, `voiced` and `masks`, or are not
+                // restrictions.
                 _ => {}
             }
         }
 
         for entry in masks {
             let list = match entry.list {
-                MaskList::Bans => &mut all.ban_masks,
-                MaskList::BanExceptions => &mut all.except_masks,
-                MaskList::Invited => &mut all.invite_masks,
+                MaskList::Bans => &mut restrictions.ban_masks,
+                MaskList::BanExceptions => &mut restrictions.except_masks,
+                MaskList::Invited => &mut restrictions.invite_masks,
             };
             list.push(entry.mask);
         }
-        all
+        restrictions
     }
 }
 
 impl RoomRestrictions {
-    /// A line for each restriction, as the arguments of `/room` that set it.
+    /// One line of text for each restriction, such as `limit 50`. Each line is the arguments of the
+    /// `/room` command that sets that restriction.
     pub fn lines(&self) -> Vec<String> {
         let limit = self.limit.map(|limit| limit.to_string());
         let mut lines = Vec::new();
@@ -87,14 +95,16 @@ impl RoomRestrictions {
             lines.push("topic-lock".to_owned());
         }
 
-        for (name, values) in [
+        // `as_slice` turns an `Option` into a list of zero or one values.
+        let values_by_name = [
             ("key", self.key.as_slice()),
             ("limit", limit.as_slice()),
-            ("voice", &self.voiced),
-            ("ban-mask", &self.ban_masks),
-            ("except-mask", &self.except_masks),
-            ("invite-mask", &self.invite_masks),
-        ] {
+            ("voice", self.voiced.as_slice()),
+            ("ban-mask", self.ban_masks.as_slice()),
+            ("except-mask", self.except_masks.as_slice()),
+            ("invite-mask", self.invite_masks.as_slice()),
+        ];
+        for (name, values) in values_by_name {
             for value in values {
                 lines.push(format!("{name} {value}"));
             }

@@ -1,4 +1,11 @@
-//! Organising rooms: adding people, favourites, archiving, default rooms, and the panel of pins and files.
+//! Organising rooms: adding people, favourites, archiving, default rooms and sections. A front end
+//! does all of this with [`RoomAction`]s. This file also has the [`RoomPanel`], which lists the
+//! active conversation's pinned messages or files, and [`MembershipChange`], which marks the joins
+//! and leaves in a timeline.
+//!
+//! A *default room* is one that every new user joins. A *section* is a heading in the sidebar under
+//! which rooms are grouped. When the user mentions people who are not in the room, the view offers
+//! to add them, which is the *add offer*.
 
 use chatty_protocol::id::RoomId;
 use serde::{Deserialize, Serialize};

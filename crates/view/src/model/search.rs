@@ -1,4 +1,8 @@
 //! A message search and its results.
+//!
+//! A front end starts a search with [`Action::Search`](super::Action::Search), and draws the
+//! [`SearchState`] in the snapshot. The server sends the matching messages, the *hits*, one page at
+//! a time. Each hit is a [`SearchMatch`].
 
 use serde::Serialize;
 

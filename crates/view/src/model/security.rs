@@ -1,4 +1,16 @@
-//! Logins beyond the password: second factors, single sign-on, approvals and app passwords.
+//! Logins beyond the password. A front end sends [`SecurityAction`]s from its forms, and reads the
+//! results in [`SecurityState`].
+//!
+//! - A *second factor* is an authenticator app that shows one-time codes. *Recovery codes* stand in
+//!   for a lost app.
+//! - With *single sign-on*, an outside *provider* confirms the user's *identity* there, and a
+//!   server issues a *proof* of that to log in with. The confirmation lapses unless the user renews
+//!   it.
+//! - With *approval*, a new device shows a code, which the user enters on a device that is logged
+//!   in.
+//! - An *app password* is a separate password for one program, such as an IRC client.
+//!
+//! The view has no source of randomness, so the front end supplies a *seed* for each new secret.
 
 use chatty_protocol::types::secret::Secret;
 use serde::{Deserialize, Serialize};
@@ -130,6 +142,7 @@ pub struct LoginSummary {
     #[serde(skip)]
     pub(crate) renew_by_ms: Option<u64>,
     /// How long a confirmation lasts.
+    // This is a duration in milliseconds.
     #[serde(skip)]
     pub(crate) confirmation_ms: u64,
 }
@@ -143,6 +156,7 @@ pub enum LoginRefusal {
     /// The account has a second factor.
     CodeRequired,
     /// The account must get one.
+    // The owner requires a second factor, and the account has none yet.
     FactorRequired,
     /// The provider's identity has no account yet.
     NoAccount,

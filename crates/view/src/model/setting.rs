@@ -1,4 +1,7 @@
-//! The settings that the owner and administrators can change.
+//! The settings of the whole chat, which the owner and administrators can change.
+//!
+//! The server describes each setting in English, as a [`SettingInfo`]. [`ChatSetting`] is that
+//! description in the user's language, from which a front end builds its form.
 
 use chatty_protocol::features::admin::cluster_settings::SettingInfo;
 use chatty_protocol::types::setting_table::Setting;
@@ -31,6 +34,8 @@ impl From<SettingInfo> for ChatSetting {
     fn from(info: SettingInfo) -> Self {
         let is_owner_only = info.is_owner_only();
         let SettingInfo { key, label, description, is_switch, value, default, .. } = info;
+
+        // The key selects the translation, and the server's English text is the fallback.
         let label = translate(&Setting::label_text(&key, &label));
         let description = translate(&Setting::description_text(&key, &description));
         Self { key, label, description, is_switch, value, default, is_owner_only }

@@ -1,4 +1,12 @@
-//! What the view gives to a front end.
+//! What the view gives to a front end: the [`Snapshot`] to draw, and [`Notification`]s to show.
+//!
+//! A snapshot is a copy of the visible state, which the front end gets from
+//! [`View::snapshot`](crate::View::snapshot). Most of its parts are defined in the sibling modules.
+//! Those about the connection and the servers are defined here.
+//!
+//! Some parts stay empty unless the front end has turned on their feature, which the comments call
+//! "if the view has them". A *site* is a group of servers at one location, which may be out of
+//! reach for long periods. A *guest* is an account without a password.
 
 use chatty_protocol::id::ServerName;
 use chatty_protocol::types::problem::Problem;
@@ -131,9 +139,11 @@ pub struct ServerProblem {
 
 impl From<Problem> for ServerProblem {
     fn from(Problem { code, server, summary, action, .. }: Problem) -> Self {
-        let id = format!("health-{}", code.replace('_', "-"));
+        // The server's texts are detailed, but only in English. A user of another language gets a
+        // general text for this kind of problem instead, if there is one.
+        let text_id = format!("health-{}", code.replace('_', "-"));
         Self {
-            summary: instead_of_english(&id, &[("server", &server)]).unwrap_or(summary),
+            summary: instead_of_english(&text_id, &[("server", &server)]).unwrap_or(summary),
             action: instead_of_english("health-action", &[]).unwrap_or(action),
         }
     }
@@ -178,22 +188,32 @@ pub struct SiteAway {
 }
 
 impl Snapshot {
-    /// Replaces the generated names of group and imported conversations with their members', for a front end that shows only names.
+    /// Names each group conversation and imported conversation after its members, in the sidebar,
+    /// the active conversation and the search hits. Their own names are generated and mean nothing
+    /// to the user. This is for a front end that does not draw [`ConversationSummary::group`]
+    /// itself.
     #[must_use]
     pub fn with_member_names(mut self) -> Self {
-        for summary in self
-            .conversations
-            .iter_mut()
-            .filter(|summary| summary.is_imported || summary.id.is_group_conversation())
-        {
+        for summary in &mut self.conversations {
+            let has_generated_name = summary.is_imported || summary.id.is_group_conversation();
+            if !has_generated_name {
+                continue;
+            }
             let Some(members) = &summary.group else { continue };
             summary.name = super::author::group_title(members);
-            let hits = self.search.iter_mut().flat_map(|search| &mut search.hits);
-            let hits = hits.map(|hit| (hit.conversation, &mut hit.name));
-            let all =
-                self.active.iter_mut().map(|active| (active.id, &mut active.name)).chain(hits);
-            all.filter(|(id, _)| *id == summary.id)
-                .for_each(|(_, name)| name.clone_from(&summary.name));
+
+            if let Some(active) = &mut self.active
+                && active.id == summary.id
+            {
+                active.name.clone_from(&summary.name);
+            }
+
+            let Some(search) = &mut self.search else { continue };
+            for hit in &mut search.hits {
+                if hit.conversation == summary.id {
+                    hit.name.clone_from(&summary.name);
+                }
+            }
         }
         self
     }

@@ -1,4 +1,8 @@
-//! User groups.
+//! User groups: named sets of users who can all be mentioned with one `@name`.
+//!
+//! [`UserGroupsState`] has the groups' names for completing mentions. Their members are loaded only
+//! on request, for the form that manages the groups with [`UserGroupAction`]s. A group's *editors*
+//! are the users who can change its members.
 
 use serde::{Deserialize, Serialize};
 
@@ -39,6 +43,7 @@ pub enum UserGroupAction {
     /// Loads the groups, and forgets the status.
     Load,
     /// Creates or changes a group: its name, the nicknames of its members, and those of its editors unless they stay.
+    // With `None` as the last value, the editors stay as they are.
     Set(String, Vec<String>, Option<Vec<String>>),
     /// Removes a group.
     Remove(String),
