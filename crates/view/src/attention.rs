@@ -1,7 +1,12 @@
-//! What needs the user's attention: unread [`items`], the Activity [`panel`], [`threads`], [`urgent`] messages and
-//! [`alerts`].
+//! The state behind everything that asks for the user's attention: mentions, followed threads,
+//! saved messages, urgent messages and notifications.
 //!
-//! It is active only while [`Session::has_activity`](crate::session::Session::has_activity).
+//! "Activity" is the user's list of mentions, followed threads and saved messages, and an "item" is
+//! one entry of that list. [`Attention`] only holds the parts. `view/attention.rs` passes them the
+//! server's updates and responses, and lets them send the requests that are due.
+//!
+//! Activity is on only if both the front end and the server support it: see
+//! [`Session::has_activity`](crate::session::Session::has_activity).
 
 pub(crate) mod alerts;
 pub(crate) mod flags;
@@ -23,29 +28,39 @@ use crate::attention::screen::Screen;
 use crate::attention::threads::Summaries;
 use crate::attention::urgent::SiteChecks;
 
-/// The state of all its parts, for one account.
+/// The state of the modules above, for one account.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Attention {
+    /// Each conversation's unread items and saved messages.
     pub(crate) items: Items,
+    /// The panel that shows Activity, or `None` while it is closed.
     pub(crate) panel: Option<Panel>,
+    /// Which timeline entries the front end has on screen.
     pub(crate) screen: Screen,
+    /// The server's summaries of threads, such as who has replied.
     pub(crate) summaries: Summaries,
+    /// Which sites don't have the user's urgent messages yet.
     pub(crate) sites: SiteChecks,
+    /// The recent notifications, so that none is repeated.
     pub(crate) alerts: Alerts,
+    /// The rooms in which only moderators can use `@channel` and `@here`.
     pub(crate) rules: RoomMentionRules,
-    /// Whether the action that is being performed comes from the thread's message box.
+    /// Whether the user action that the view is handling now comes from the open thread's composer.
     pub(crate) is_in_thread: bool,
-    /// Whether the user was at the end of the active conversation when the front end was hidden.
+    /// Whether the user had read the active conversation to its end when the front end was hidden.
+    /// If so, it reopens at the first unread message when the front end is visible again.
     pub(crate) was_caught_up: bool,
-    /// Whether the choice of the first conversation waits for the unread items.
+    /// Whether the view waits for the unread items before it chooses which conversation to open at
+    /// startup.
     pub(crate) defers_start: bool,
 }
 
 impl Attention {
+    /// The earliest time at which one of the parts has a request to send.
     pub(crate) fn deadline(&self) -> Option<Time> {
         let panel = self.panel.as_ref().and_then(Panel::deadline);
-        let all =
+        let deadlines =
             [self.items.flags.deadline(), panel, self.summaries.deadline(), self.sites.deadline()];
-        all.into_iter().flatten().min()
+        deadlines.into_iter().flatten().min()
     }
 }

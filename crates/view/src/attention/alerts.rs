@@ -1,26 +1,49 @@
-//! Notifies the user of a message once, whether the server's alert or the message itself arrives first.
+//! Turns an [`Alert`] into a notification for the front end, unless the user knows of its message
+//! already.
+//!
+//! An `Alert` is the update by which a server says that a message should notify the user. The view
+//! also makes one itself for a message that the server may not report. The same message can
+//! therefore be reported twice, so the recent notifications are remembered.
+//!
+//! A message can still notify several times on purpose: an urgent message sends reminders, and a
+//! message from a monitoring system notifies again each time that its alarm fires.
 
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::account::notifications::Alert;
 
 use crate::conversations::{Conversations, entry_text};
-
 use crate::messages::link;
 use crate::model::{EntryId, Notification};
 use crate::reading::Reading;
 use crate::session::Session;
 
-/// How many notifications are remembered.
+/// How many alerts are remembered.
 const RECENT_MAX: usize = 256;
 
-/// The latest notifications, each as its message, its round, and for an alert when it last fired.
+/// Remembers the latest alerts, so that each notifies the user at most once.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Alerts {
-    recent: Vec<(Identity, u8, u64)>,
+    /// Oldest first, up to [`RECENT_MAX`].
+    recent: Vec<AlertId>,
+}
+
+/// Identifies one occasion on which a message notifies the user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct AlertId {
+    message: Identity,
+    /// 0 for a new message, and from 1 for the reminders of an urgent message.
+    round: u8,
+    /// When the alarm last fired, in Unix milliseconds, if the message is from a monitoring
+    /// system. Otherwise 0.
+    fired_ms: u64,
 }
 
 impl Alerts {
-    /// The notification for an alert, unless there was one already or the user is looking at the message.
+    /// Records an alert, and returns the notification to show for it.
+    ///
+    /// Returns `None` if the same alert has been handled before. Unless the message awaits the
+    /// user's acknowledgement, it also returns `None` if they are looking at the message or have
+    /// been notified of it in another way.
     pub(crate) fn notification(
         &mut self,
         alert: Alert,
@@ -31,26 +54,40 @@ impl Alerts {
         let Alert { line, room_name, round, .. } = alert;
         let message = line.identity()?;
         let conv = session.conversation_of(&line)?;
+        // This entry joins no timeline, so it needs no real ID.
         let entry = entry_text::entry(EntryId::default(), &line, None)?;
-        let occasion = (message, round, entry.alert.as_ref().map_or(0, |alert| alert.fired_ms));
-        if self.recent.contains(&occasion) {
+
+        let fired_ms = entry.alert.as_ref().map_or(0, |alarm| alarm.fired_ms);
+        let id = AlertId { message, round, fired_ms };
+        if self.recent.contains(&id) {
             return None;
         }
-        self.recent.push(occasion);
-        self.recent.drain(..self.recent.len().saturating_sub(RECENT_MAX));
+        self.recent.push(id);
+        let excess = self.recent.len().saturating_sub(RECENT_MAX);
+        self.recent.drain(..excess);
+
+        let mut is_visible = reading.is_seen(conv, conversations);
+        let mut was_notified = false;
+        if let Some(conversation) = conversations.get_mut(&conv) {
+            // Looking at the conversation is not enough: the message must be in a part that shows.
+            let open_root = conversation.thread.as_ref().map(|thread| thread.root);
+            let is_in_open_thread = entry.reply.is_some_and(|reply| Some(reply.root) == open_root);
+            let is_in_visible_timeline = !entry.attention.is_thread_only && !reading.is_covered;
+            is_visible &= is_in_open_thread || is_in_visible_timeline;
+
+            // An update of the conversation list may have notified the user of the same message.
+            // Both ways record their newest message in `notified_at`.
+            let key = Some(line.key());
+            was_notified = conversation.notified_at == key;
+            conversation.notified_at = conversation.notified_at.max(key);
+        }
 
         let is_urgent = entry.awaits_acknowledgement_by(session.me());
-        let mut is_known = reading.is_seen(conv, conversations);
-        if let Some(conversation) = conversations.get_mut(&conv) {
-            let open = conversation.thread.as_ref().map(|thread| thread.root);
-            let is_in_open_thread = open.is_some() && entry.reply.map(|reply| reply.root) == open;
-            is_known &=
-                is_in_open_thread || !(entry.attention.is_thread_only || reading.is_covered);
-            // The conversation list notifies too, for conversations that are not open.
-            is_known |= conversation.notified_at == Some(line.key());
-            conversation.notified_at = conversation.notified_at.max(Some(line.key()));
+        if !is_urgent && (is_visible || was_notified) {
+            return None;
         }
-        (is_urgent || !is_known).then(|| Notification {
+
+        Some(Notification {
             conversation: conv,
             name: conversations.name_or(room_name, conv, &line, session),
             author: entry.author_label(),

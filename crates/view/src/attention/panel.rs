@@ -1,7 +1,12 @@
-//! The Activity panel, which lists the user's mentions, followed threads and saved messages.
+//! The Activity panel, which lists the user's mentions, followed threads and saved messages. The
+//! server calls each of these an item, and the panel holds a [`Row`] for each item that is loaded.
 //!
-//! The list is loaded from the server a page at a time. When something changes, the newest rows are
-//! read again and joined to the older ones that are already loaded.
+//! The list is loaded a page at a time, newest first, with one request at a time. There are two
+//! kinds of request. "Load more" appends the next older page. A "refresh" reads the newest page
+//! again after something has changed, and puts it on top of the older rows that are already loaded.
+//!
+//! Several types exist twice. Those with the prefix `activity::` are the protocol's, and those
+//! without it are what the front end sees.
 
 use std::time::Duration;
 
@@ -14,6 +19,7 @@ use chatty_protocol::features::timeline::flags::FlagChange;
 use chatty_protocol::id::RoomId;
 use chatty_protocol::session::Line;
 use chatty_protocol::time::{Key, Time};
+use chatty_protocol::types::message::MessageRef;
 
 use crate::attention::items::Items;
 use crate::attention::throttle::Throttle;
@@ -26,37 +32,37 @@ use crate::model::{
 };
 use crate::preferences::Preferences;
 use crate::requests::{AttentionRequest, RequestPurpose, is_temporary};
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 use crate::text::spans;
 use crate::tr;
 use crate::translation::translate;
 
 /// The number of items in a page.
 const PAGE: usize = 30;
-/// The maximum number of loaded items. Filters narrow them down further.
+/// The maximum number of loaded rows. To find older items, the user can choose a filter.
 const ROWS_MAX: usize = 1000;
 
-/// The time between two requests to a server that is catching up.
+/// The time between two refreshes while the server is still catching up with its peers.
 const INCOMPLETE_RETRY: Duration = Duration::from_secs(3);
 
-/// How long an outage lasts before a panel says so. A failover is shorter.
+/// How long an outage must last before the panel reports it. A failover is shorter.
 const OFFLINE_AFTER: Duration = Duration::from_secs(1);
 
-/// The open panel.
+/// The state of the open panel.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Panel {
     filter: ActivityFilter,
+    /// The progress of the loading that the user has asked for. A refresh doesn't make it pending.
     status: RequestStatus,
     /// Newest first.
     rows: Vec<Row>,
-    /// Where the next older page starts, if there may be one.
-    next: Option<Key>,
-    /// Whether a page came from a server that was still catching up.
+    /// The position before which the next older page starts, or `None` if there is no more to load.
+    next_page: Option<Key>,
+    /// Whether a page came from a server that was still catching up, so that items may be missing.
     is_incomplete: bool,
-    /// The pending request, and the position before which it reads (`None` for the newest rows).
-    request: Option<(Ticket, Option<Key>)>,
-    /// Whether the newest rows must be read again.
-    is_stale: bool,
+    request: Option<PendingRequest>,
+    /// Whether a refresh must be requested.
+    needs_refresh: bool,
     /// Whether the next refresh drops the older rows, because the user may have lost access to
     /// them.
     drops_older: bool,
@@ -65,41 +71,56 @@ pub(crate) struct Panel {
     throttle: Throttle,
 }
 
+/// The unanswered request for a page.
+#[derive(Clone, Copy, Debug)]
+struct PendingRequest {
+    /// The ticket's number is also sent as the request's ID, which the page repeats.
+    ticket: Ticket,
+    /// The position before which the page starts, or `None` for a refresh.
+    before: Option<Key>,
+}
+
 /// A loaded item.
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
     kind: activity::ActivityKind,
-    /// The message, or the thread's first message.
-    subject: Identity,
-    /// The message that the row shows.
-    message: Identity,
-    /// The position of that message.
+    /// The message that identifies the item and has its flags. For a thread, that is its first
+    /// message.
+    item_message: Identity,
+    /// The message whose text the row shows. For a thread, that is its newest reply by someone
+    /// else. For other items, it equals `item_message`.
+    shown_message: Identity,
+    /// The position of `shown_message`, by which the rows are ordered.
     key: Key,
+    /// What the front end draws.
     pub(crate) shown: ActivityItem,
 }
 
 impl Row {
+    /// Whether the row is unread because the user has used "Mark as unread" in its conversation.
     pub(crate) fn is_marked(&self, items: &Items) -> bool {
         self.kind != activity::ActivityKind::Saved
-            && items.is_marked(self.subject.room, self.kind, self.key)
+            && items.is_marked(self.item_message.room, self.kind, self.key)
     }
 
-    /// The flag change that marks this row as read, or removes it from the saved messages.
+    /// The flag change that marks this row as read or removes it from the saved messages, with the
+    /// room in which to make it.
     pub(crate) fn dismissal(&self) -> (RoomId, FlagChange) {
-        let subject = self.subject.into();
+        let message = self.item_message.into();
         let change = match self.kind {
-            activity::ActivityKind::Thread => FlagChange::ThreadRead(subject, self.key),
-            activity::ActivityKind::Saved => FlagChange::Save(subject, false),
-            _ => FlagChange::Seen(subject),
+            activity::ActivityKind::Thread => FlagChange::ThreadRead(message, self.key),
+            activity::ActivityKind::Saved => FlagChange::Save(message, false),
+            _ => FlagChange::Seen(message),
         };
-        (self.subject.room, change)
+        (self.item_message.room, change)
     }
 }
 
 impl Panel {
+    /// An empty panel, whose first page is due to be requested at once.
     pub(crate) fn new(filter: ActivityFilter, now: Time) -> Self {
         let mut panel =
-            Self { filter, status: RequestStatus::Pending, is_stale: true, ..Self::default() };
+            Self { filter, status: RequestStatus::Pending, needs_refresh: true, ..Self::default() };
         panel.throttle.expedite(now);
         panel
     }
@@ -112,64 +133,84 @@ impl Panel {
         self.rows.iter().find(|row| row.shown.id == id)
     }
 
+    /// Schedules the request for the next older page, unless there is none or the user is waiting
+    /// for a page already.
     pub(crate) fn load_more(&mut self, now: Time) {
-        if self.next.is_some() && self.status != RequestStatus::Pending {
+        if self.next_page.is_some() && self.status != RequestStatus::Pending {
             self.wants_more = true;
             self.status = RequestStatus::Pending;
             self.throttle.expedite(now);
         }
     }
 
-    /// Reads the newest rows again.
+    /// Schedules a refresh of the newest rows.
     pub(crate) const fn refresh(&mut self) {
-        self.is_stale = true;
+        self.needs_refresh = true;
     }
 
-    /// Replaces all rows, because messages or the user's access to them may have changed.
+    /// Schedules a refresh that replaces all rows, because messages or the user's access to them
+    /// may have changed.
     pub(crate) const fn reload(&mut self) {
-        self.is_stale = true;
+        self.needs_refresh = true;
         self.drops_older = true;
     }
 
     /// Removes the rows of a conversation that the user may no longer read.
     pub(crate) fn forget(&mut self, room: RoomId) {
-        self.rows.retain(|row| row.subject.room != room);
+        self.rows.retain(|row| row.item_message.room != room);
         self.reload();
     }
 
+    /// Schedules a refresh if a row shows this message.
     pub(crate) fn on_message_changed(&mut self, message: Identity) {
-        self.is_stale |= self.rows.iter().any(|row| row.message == message);
+        self.needs_refresh |= self.rows.iter().any(|row| row.shown_message == message);
     }
 
-    /// Applies an update to the rows, because a refresh does not reach the older ones.
+    /// Handles a change to the user's unread items, and schedules a refresh. A refresh does not
+    /// reach the older rows, so this also marks the rows that are no longer unread.
     pub(crate) fn on_update(&mut self, update: &ActivityUpdate) {
-        // A full list may be cut short, so an item that it lacks can still be unread.
-        for state in update.rooms.iter().filter(|state| state.unread.len() < ITEMS_MAX) {
-            for row in self.rows.iter_mut().filter(|row| row.subject.room == state.room) {
-                let item = (row.kind, row.subject.into());
-                row.shown.is_unread &=
-                    state.unread.iter().any(|unread| (unread.kind, unread.message) == item);
+        for state in &update.rooms {
+            // A full list may be cut short, so an item that it lacks can still be unread.
+            if state.unread.len() >= ITEMS_MAX {
+                continue;
+            }
+
+            for row in self.rows.iter_mut().filter(|row| row.item_message.room == state.room) {
+                let message = MessageRef::from(row.item_message);
+                let is_still_unread = state
+                    .unread
+                    .iter()
+                    .any(|item| item.kind == row.kind && item.message == message);
+                row.shown.is_unread &= is_still_unread;
             }
         }
-        self.is_stale = true;
+
+        self.needs_refresh = true;
+        // The first update of a subscription follows a new connection, so any row may be outdated.
         self.drops_older |= update.is_first;
     }
 
-    /// Sends the next request, if one is due.
+    /// Sends the next request, if one is due. Loading more takes precedence over a refresh.
     pub(crate) fn advance(&mut self, session: &mut Session) {
-        let is_wanted = (self.is_stale || self.wants_more) && self.request.is_none();
-        if !self.throttle.poll(is_wanted && session.can_use_activity(), session.now()) {
+        let needs_page = self.needs_refresh || self.wants_more;
+        let can_request = self.request.is_none() && session.can_use_activity();
+        let is_due = self.throttle.poll(needs_page && can_request, session.now());
+        if !is_due {
             return;
         }
 
-        let before = self.next.filter(|_| self.wants_more);
-        let limit = if before.is_some() { PAGE } else { self.rows.len().clamp(PAGE, ITEMS_MAX) };
-        if before.is_none() {
-            self.is_stale = false;
-        }
+        let before = if self.wants_more { self.next_page } else { None };
+        let is_refresh = before.is_none();
         self.wants_more = false;
+        if is_refresh {
+            self.needs_refresh = false;
+        }
+
+        // A refresh covers as many of the loaded rows as one request can.
+        let limit = if is_refresh { self.rows.len().clamp(PAGE, ITEMS_MAX) } else { PAGE };
+        // The ticket that the request below will get.
         let ticket = session.next_ticket();
-        self.request = Some((ticket, before));
+        self.request = Some(PendingRequest { ticket, before });
 
         let filter = match self.filter {
             ActivityFilter::All => activity::ActivityFilter::All,
@@ -180,9 +221,11 @@ impl Panel {
         };
         let request = ListActivity::new(ticket.0, filter, before, limit as u32);
         let purpose = RequestPurpose::Attention(AttentionRequest::Panel);
-        session.request_feature(ConversationId::default(), purpose, &request);
+        session.request_feature(NO_CONVERSATION, purpose, &request);
     }
 
+    /// Adds a page to the rows, if it answers the pending request. The page arrives before the
+    /// request [ends](Self::on_response).
     pub(crate) fn on_page(
         &mut self,
         page: ActivityPage,
@@ -190,55 +233,64 @@ impl Panel {
         conversations: &Conversations,
         session: &Session,
     ) {
-        let Some((_, before)) = self.request.filter(|(ticket, _)| ticket.0 == page.id) else {
+        let Some(request) = self.request.filter(|request| request.ticket.0 == page.id) else {
             return;
         };
 
-        let items = page.items.into_iter();
-        let rows =
-            items.filter_map(|item| row_of(item, &page.roots, preferences, conversations, session));
-        let (mut newer, older) = match before {
-            Some(_) => (std::mem::take(&mut self.rows), rows.collect()),
-            None => {
-                let older = self.take_rows_older_than(page.next);
-                self.is_incomplete = false;
-                (rows.collect(), older)
+        let page_rows: Vec<Row> = page
+            .items
+            .into_iter()
+            .filter_map(|item| row_of(item, &page.roots, preferences, conversations, session))
+            .collect();
+
+        let is_refresh = request.before.is_none();
+        if is_refresh {
+            let older_rows = self.take_rows_older_than(page.next);
+            // If older rows stay, the list still continues after them, and not after this page.
+            if older_rows.is_empty() {
+                self.next_page = page.next;
             }
-        };
-
-        if before.is_some() || older.is_empty() {
-            self.next = page.next;
+            self.is_incomplete = false;
+            self.rows = page_rows;
+            self.append(older_rows);
+        } else {
+            self.next_page = page.next;
+            self.append(page_rows);
         }
-
-        // A thread moves up with each reply, and a page may arrive twice after a failover.
-        for row in older {
-            if newer.iter().all(|other| other.shown.id != row.shown.id) {
-                newer.push(row);
-            }
-        }
-
-        newer.truncate(ROWS_MAX);
-        if newer.len() == ROWS_MAX {
-            self.next = None;
-        }
-        self.rows = newer;
 
         if !page.is_complete {
             self.is_incomplete = true;
-            self.is_stale = true;
+            self.needs_refresh = true;
             self.throttle.defer(session.now() + INCOMPLETE_RETRY);
         }
 
-        // The server may stop before it has found anything.
-        self.wants_more |= self.rows.is_empty() && self.next.is_some();
+        // A page can be empty although more items follow. Keep loading until there is a row.
+        self.wants_more |= self.rows.is_empty() && self.next_page.is_some();
     }
 
-    /// Takes all rows, and returns those that stay below a refreshed first page. `page_end` is
-    /// where the list continues after that page.
+    /// Adds rows at the end, without duplicates, up to [`ROWS_MAX`] in all.
+    fn append(&mut self, older_rows: Vec<Row>) {
+        // Duplicates occur because a thread moves up with each reply, and because a page may arrive
+        // twice after a failover.
+        for row in older_rows {
+            if self.row(&row.shown.id).is_none() {
+                self.rows.push(row);
+            }
+        }
+
+        self.rows.truncate(ROWS_MAX);
+        if self.rows.len() == ROWS_MAX {
+            self.next_page = None;
+        }
+    }
+
+    /// Removes all rows for a refresh, and returns those that belong below the refreshed page.
+    /// `page_end` is the position at which that page ends, or `None` if nothing follows it.
     fn take_rows_older_than(&mut self, page_end: Option<Key>) -> Vec<Row> {
         let mut rows = std::mem::take(&mut self.rows);
 
-        // The older rows stay only if they follow the page without a gap.
+        // If the page doesn't reach back to the newest loaded row, items between them may be
+        // missing, so no rows stay.
         if let Some(end) = page_end
             && rows.first().is_some_and(|newest| end <= newest.key)
             && !self.drops_older
@@ -248,24 +300,35 @@ impl Panel {
             rows.clear();
         }
 
-        // If another refresh is due, the reason to drop rows may be newer than this page.
-        self.drops_older &= self.is_stale;
+        // If another refresh is needed already, the reason to drop rows may be newer than this
+        // page, so that refresh drops them too.
+        if !self.needs_refresh {
+            self.drops_older = false;
+        }
         rows
     }
 
+    /// Handles the end of a request for a page.
     pub(crate) fn on_response(&mut self, ticket: Ticket, failure: Option<&Failure>) {
-        let Some((_, before)) = self.request.take_if(|(of, _)| *of == ticket) else { return };
+        let Some(request) = self.request.take_if(|request| request.ticket == ticket) else {
+            return;
+        };
+
         match failure {
-            Some(failure) if is_temporary(failure) => {
-                self.is_stale |= before.is_none();
-                self.wants_more |= before.is_some();
-            }
+            // Try the same request again.
+            Some(failure) if is_temporary(failure) => match request.before {
+                None => self.needs_refresh = true,
+                Some(_) => self.wants_more = true,
+            },
             Some(failure) => self.status = RequestStatus::Failed(translate(&failure)),
+            // The loading is not done while another page is wanted.
             None if self.wants_more => {}
             None => self.status = RequestStatus::Done,
         }
     }
 
+    /// Builds the panel for a snapshot. It reflects what has changed on this device since the rows
+    /// were loaded, such as items that the user has read and messages that are deleted.
     pub(crate) fn render(
         &self,
         items: &Items,
@@ -273,21 +336,22 @@ impl Panel {
         preferences: &Preferences,
         session: &Session,
     ) -> ActivityPanel {
-        let render = |row: &Row| {
-            let room = row.subject.room;
-            let subject = row.subject.into();
+        let render_row = |row: &Row| {
+            let room = row.item_message.room;
+            let message = row.item_message.into();
             let is_unread =
-                row.shown.is_unread && !items.was_read_here(room, row.kind, subject, row.key);
-            let unsave = FlagChange::Save(subject, false);
-            let is_listed = match self.filter {
+                row.shown.is_unread && !items.was_read_here(room, row.kind, message, row.key);
+
+            let unsave = FlagChange::Save(message, false);
+            let matches_filter = match self.filter {
                 ActivityFilter::Unread => is_unread,
                 ActivityFilter::Saved => items.flags.get(room, unsave) != Some(unsave),
                 _ => true,
             };
 
-            let is_gone =
-                deleted.contains(&row.message) || preferences.is_ignored(row.message.account);
-            if !is_listed || is_gone {
+            let is_gone = deleted.contains(&row.shown_message)
+                || preferences.is_ignored(row.shown_message.account);
+            if !matches_filter || is_gone {
                 return None;
             }
 
@@ -307,14 +371,15 @@ impl Panel {
         ActivityPanel {
             filter: self.filter,
             status,
-            items: self.rows.iter().filter_map(render).collect(),
-            has_more: self.next.is_some(),
+            items: self.rows.iter().filter_map(render_row).collect(),
+            has_more: self.next_page.is_some(),
             is_incomplete: self.is_incomplete,
         }
     }
 }
 
-/// Converts an item from the server. `roots` are the first messages of the page's threads.
+/// Converts an item from the server, or returns `None` if it has no message that can be shown.
+/// `roots` are the first messages of the page's threads.
 fn row_of(
     item: activity::ActivityItem,
     roots: &[Line],
@@ -322,42 +387,55 @@ fn row_of(
     conversations: &Conversations,
     session: &Session,
 ) -> Option<Row> {
-    let message = item.line.identity()?;
+    let shown_message = item.line.identity()?;
     let conv = session.conversation_of(&item.line)?;
+    // The entries here join no timeline, so they need no real IDs.
     let entry = entry_text::entry(EntryId::default(), &item.line, None)?;
-    let (kind, prefix) = match item.kind {
+
+    // One message can be a mention, a thread and saved at once. The prefix keeps those rows apart.
+    let (kind, id_prefix) = match item.kind {
         activity::ActivityKind::Urgent => (ActivityKind::Urgent, "mention"),
         activity::ActivityKind::RoomMention => (ActivityKind::RoomMention, "mention"),
         activity::ActivityKind::Thread => (ActivityKind::Thread, "thread"),
         activity::ActivityKind::Saved => (ActivityKind::Saved, "saved"),
         _ => (ActivityKind::Mention, "mention"),
     };
-    let names = preferences.highlight_names(conv, conversations, session);
-    let root = roots
+    let highlight_names = preferences.highlight_names(conv, conversations, session);
+
+    // A thread's row also previews the thread's first message, as its subject.
+    let subject = roots
         .iter()
-        .find(|root| kind == ActivityKind::Thread && root.identity() == Some(item.message));
+        .find(|root| kind == ActivityKind::Thread && root.identity() == Some(item.message))
+        .and_then(|root| entry_text::entry(EntryId::default(), root, None))
+        .map(|root| root.preview());
 
     let shown = ActivityItem {
-        subject: root
-            .and_then(|root| Some(entry_text::entry(EntryId::default(), root, None)?.preview())),
-        id: format!("{prefix}/{}", link::format(item.message)),
+        subject,
+        id: format!("{id_prefix}/{}", link::format(item.message)),
         kind,
+        // The view fills this in with `title` when it builds a snapshot.
         title: String::new(),
-        link: link::format(message),
+        link: link::format(shown_message),
         conversation: conv,
         name: conversations.name_or(item.room_name, conv, &item.line, session),
         author: session.author_of(&entry)?,
         time_ms: entry.time_ms,
-        excerpt: spans(&entry.preview(), &names).into_iter().map(Into::into).collect(),
+        excerpt: spans(&entry.preview(), &highlight_names).into_iter().map(Into::into).collect(),
         is_unread: item.is_unread,
         new_replies: item.new_replies,
     };
-    Some(Row { kind: item.kind, subject: item.message, message, key: item.line.key(), shown })
+    Some(Row {
+        kind: item.kind,
+        item_message: item.message,
+        shown_message,
+        key: item.line.key(),
+        shown,
+    })
 }
 
 /// The heading of an item, such as "Mention in lobby".
 pub(crate) fn title(item: &ActivityItem) -> String {
-    let what = match (item.kind, item.new_replies) {
+    let label = match (item.kind, item.new_replies) {
         (ActivityKind::Urgent, _) => tr!("view-activity-urgent", "Urgent"),
         (ActivityKind::Mention, _) => tr!("view-activity-mention", "Mention"),
         (ActivityKind::RoomMention, _) => "@channel".to_owned(),
@@ -369,12 +447,12 @@ pub(crate) fn title(item: &ActivityItem) -> String {
     };
     match item.conversation {
         ConversationId::Room(_) => {
-            tr!("view-activity-in-room", "{kind} in {name}", kind = what, name = item.name)
+            tr!("view-activity-in-room", "{kind} in {name}", kind = label, name = item.name)
         }
         ConversationId::Person(_) => tr!(
             "view-activity-in-direct",
             "{kind} in your messages with {name}",
-            kind = what,
+            kind = label,
             name = item.name
         ),
     }

@@ -1,10 +1,22 @@
-//! Loads the server's summaries of the threads on screen, and moves a newly opened thread to the
-//! reply at which it should start: the first unread one, or one that a link points to.
+//! Loads the summaries of the threads on screen, and scrolls a newly opened thread to where it
+//! should start. A thread is identified by its "root", which is its first message.
+//!
+//! A summary says who has replied, whether the user follows the thread, and which reply is the
+//! first that they have not read. [`Summaries`] requests them from the server, and caches them.
+//!
+//! A thread starts at its first unread reply, or at the reply that a link points to. Getting there
+//! can take several requests, so [`position_thread`] is called repeatedly while the user is
+//! looking. It moves the thread through these [`Stage`]s:
+//!
+//! ```text
+//! with unread replies:  Opened -> Summary -> FirstUnread -> Scrolling -> Settled
+//! from a link:          Reply -> Scrolling -> Settled
+//! otherwise:            Opened -> Settled
+//! ```
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::activity::{GetThreads, ITEMS_MAX, ThreadSummary};
-use chatty_protocol::id::RoomId;
 use chatty_protocol::time::Time;
 use chatty_protocol::types::message::MessageRef;
 
@@ -16,37 +28,49 @@ use crate::conversations::thread::{OpenThread, REPLIES_MAX, Stage, ThreadPositio
 use crate::conversations::timeline::{EntryLocation, OlderEntries, RawEntry};
 use crate::conversations::{Conversations, PAGE};
 use crate::messages::thread::load_older_replies;
-use crate::model::{ConversationId, Focus};
+use crate::model::{ConversationId, EntryId, Focus};
 use crate::preferences::Preferences;
 use crate::requests::{AttentionRequest, RequestPurpose, is_temporary};
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 
-/// The maximum number of summaries. The one that was needed first is dropped first.
+/// The maximum number of cached summaries. The least recently requested is dropped first.
 const SUMMARIES_MAX: usize = 500;
 /// The most replies that are loaded on the way back to a linked reply. Beyond that, they are
 /// replaced by the page that ends with the linked reply.
-const SEEK_MAX: usize = 4 * PAGE as usize;
+const LINKED_REPLY_SEEK_MAX: usize = 4 * PAGE as usize;
+/// The most replies that are loaded on the way back to the first unread reply. Beyond that, another
+/// page could exceed the number of replies that a thread holds.
+const FIRST_UNREAD_SEEK_MAX: usize = REPLIES_MAX - PAGE as usize;
 
-/// The thread summaries that have been requested from the server.
+/// A cache of thread summaries, which sends one request at a time to fill itself.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Summaries {
+    /// The least recently requested comes first.
     known: Vec<KnownThread>,
+    /// Whether a request is unanswered.
     is_requesting: bool,
     throttle: Throttle,
 }
 
+/// A thread whose summary has been requested.
 #[derive(Clone, Debug)]
 struct KnownThread {
+    /// The server's latest answer, or an empty summary until the first answer arrives.
     summary: ThreadSummary,
-    /// The reply count of the thread's first message when the summary was requested.
-    replies: u32,
+    /// The number of replies that the timeline showed for the thread when the summary was
+    /// requested. If that number changes, the summary is outdated.
+    reply_count: u32,
     freshness: Freshness,
 }
 
+/// Whether a cached summary is up to date.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Freshness {
+    /// The thread may have changed, so its summary must be requested again.
     Stale,
+    /// The unanswered request includes the thread.
     Requested,
+    /// The request has succeeded, or has failed in a way that a retry would not fix.
     Fresh,
 }
 
@@ -55,7 +79,7 @@ impl Summaries {
         self.throttle.deadline()
     }
 
-    /// Stops asking while there is nothing on screen.
+    /// Cancels the scheduled request, because the user is not looking at any conversation.
     pub(crate) fn pause(&mut self) {
         self.throttle.cancel();
     }
@@ -68,7 +92,7 @@ impl Summaries {
         self.find(root).map(|known| &known.summary)
     }
 
-    /// Notes that these threads may have changed.
+    /// Marks a summary as stale if `has_changed` returns `true` for its root.
     pub(crate) fn invalidate(&mut self, has_changed: impl Fn(Identity) -> bool) {
         for known in self.known.iter_mut().filter(|known| has_changed(known.summary.root)) {
             known.freshness = Freshness::Stale;
@@ -84,32 +108,45 @@ impl Summaries {
         screen: &Screen,
         session: &mut Session,
     ) {
-        let open = conversation.thread.as_ref().map(|thread| thread.root);
-        let shown = screen.entries(conversation).filter_map(RawEntry::started_thread);
-        let replies = |root| conversation.message(root).map_or(0, |entry| entry.replies);
-        let is_outdated = |root: &MessageRef| {
+        let reply_count = |root| conversation.message(root).map_or(0, |entry| entry.replies);
+        let needs_request = |root: &MessageRef| {
             self.find(session.identity(conv, *root)).is_none_or(|known| {
-                known.freshness == Freshness::Stale || known.replies != replies(*root)
+                known.freshness == Freshness::Stale || known.reply_count != reply_count(*root)
             })
         };
-        let roots = open.into_iter().chain(shown.filter(|root| Some(*root) != open));
-        let mut roots: Vec<_> = roots.filter(is_outdated).take(ITEMS_MAX).collect();
 
-        // A request is about one room.
-        let room =
-            roots.first().map_or(RoomId::cluster(), |root| session.identity(conv, *root).room);
+        // The open thread comes first, so that the request always has room for it.
+        let open_root = conversation.thread.as_ref().map(|thread| thread.root);
+        let shown_roots = screen.entries(conversation).filter_map(RawEntry::started_thread);
+        let other_roots = shown_roots.filter(|root| Some(*root) != open_root);
+        let mut roots: Vec<_> = open_root
+            .into_iter()
+            .chain(other_roots)
+            .filter(needs_request)
+            .take(ITEMS_MAX)
+            .collect();
+
+        // A request is about one room, but a conversation's imported history is stored in other
+        // rooms. Ask about the first root's room now, and leave the rest for later requests.
+        let Some(room) = roots.first().map(|root| session.identity(conv, *root).room) else {
+            self.throttle.cancel();
+            return;
+        };
         roots.retain(|root| session.identity(conv, *root).room == room);
-        let is_wanted = !roots.is_empty() && !self.is_requesting && session.can_use_activity();
-        if !self.throttle.poll(is_wanted, session.now()) {
+
+        let can_request = !self.is_requesting && session.can_use_activity();
+        let is_due = self.throttle.poll(can_request, session.now());
+        if !is_due {
             return;
         }
 
+        // Move these threads to the end, and keep their previous summaries until new ones arrive.
         for root in &roots {
             let identity = root.in_room(room);
             let summary = self.get(identity).cloned().unwrap_or(ThreadSummary::empty(identity));
             self.known.retain(|known| known.summary.root != identity);
             let freshness = Freshness::Requested;
-            self.known.push(KnownThread { summary, replies: replies(*root), freshness });
+            self.known.push(KnownThread { summary, reply_count: reply_count(*root), freshness });
         }
 
         let excess = self.known.len().saturating_sub(SUMMARIES_MAX);
@@ -117,9 +154,10 @@ impl Summaries {
 
         self.is_requesting = true;
         let purpose = RequestPurpose::Attention(AttentionRequest::Summaries);
-        session.request_feature(ConversationId::default(), purpose, &GetThreads::new(room, roots));
+        session.request_feature(NO_CONVERSATION, purpose, &GetThreads::new(room, roots));
     }
 
+    /// Stores a summary from the server. It becomes fresh only when the request ends.
     pub(crate) fn on_summary(&mut self, summary: ThreadSummary) {
         if let Some(known) = self.known.iter_mut().find(|known| known.summary.root == summary.root)
         {
@@ -127,22 +165,25 @@ impl Summaries {
         }
     }
 
+    /// Handles the end of the request. After a temporary failure, its summaries are requested
+    /// again.
     pub(crate) fn on_response(&mut self, failure: Option<&Failure>) {
         self.is_requesting = false;
-        let retries = failure.is_some_and(is_temporary);
+        let should_retry = failure.is_some_and(is_temporary);
         for known in self.known.iter_mut().filter(|known| known.freshness == Freshness::Requested) {
-            known.freshness = if retries { Freshness::Stale } else { Freshness::Fresh };
+            known.freshness = if should_retry { Freshness::Stale } else { Freshness::Fresh };
         }
     }
 }
 
 impl ThreadPosition {
-    /// Whether the replies on screen are those that the user is reading, and not a stop on the way
-    /// to others.
+    /// Whether the thread has reached the reply at which it starts. Until then, the replies on
+    /// screen are only passing by, and the user is not reading them.
     pub(crate) const fn is_settled(&self) -> bool {
         matches!(self.stage, Stage::Settled)
     }
 
+    /// Makes the thread start at this reply, instead of at its first unread one.
     pub(crate) fn go_to(&mut self, reply: RawEntry) {
         self.stage = Stage::Reply(Box::new(reply));
     }
@@ -169,76 +210,110 @@ pub(crate) fn position_thread(
 ) {
     let Some(conv) = conversations.active_id() else { return };
     let Some(thread) = open_thread(conversations) else { return };
+    let root = session.identity(conv, thread.root);
+    identify_first_unread(thread, root, summaries, items, session.now());
+
+    // Only the stages that load replies continue below, towards the reply at `target`.
     let replies = &mut thread.replies;
     let position = &mut thread.position;
-    let root = session.identity(conv, thread.root);
+    let (target, seek_max) = match &position.stage {
+        Stage::FirstUnread => (position.divider, FIRST_UNREAD_SEEK_MAX),
+        Stage::Reply(reply) => (reply.key, LINKED_REPLY_SEEK_MAX),
+        Stage::Scrolling => {
+            // Wait until the front end shows the reply, unless that reply is gone.
+            let is_under_way = position.focus.is_some_and(|focus| {
+                !screen.contains(focus.entry) && replies.get(focus.entry).is_some()
+            });
+            if !is_under_way {
+                position.stage = Stage::Settled;
+            }
+            return;
+        }
+        Stage::Opened | Stage::Summary | Stage::Settled => return,
+    };
 
-    // A thread with unread replies waits for a fresh summary, which names the first of them.
+    // Wait for the page of older replies that is on its way.
+    if replies.above() == OlderEntries::Loading {
+        return;
+    }
+
+    let is_displayed = |entry: &RawEntry| preferences.is_unblocked(entry);
+    let location =
+        target.map_or(EntryLocation::Nowhere, |key| replies.first_from(key, is_displayed));
+    if let EntryLocation::Here(entry) = location {
+        scroll_to(entry, screen, conversations);
+        return;
+    }
+
+    // If the target is older than all loaded replies, load another page.
+    let is_further_back = location == EntryLocation::OlderEntries;
+    let is_at_limit = replies.newest_first().count() >= seek_max;
+    if is_further_back && !is_at_limit {
+        if session.can_use_activity() {
+            load_older_replies(conversations, session);
+        }
+        return;
+    }
+
+    // If paging back won't reach a linked reply, replace the loaded replies with that reply, and
+    // load the page before it.
+    if let Stage::Reply(reply) = &position.stage
+        && let Some(key) = target
+        && (is_at_limit || replies.has_unloaded_newer())
+    {
+        replies.detach_at(key, RawEntry::clone(reply));
+        load_older_replies(conversations, session);
+        return;
+    }
+
+    // If the first unread reply is too far back, start at the oldest loaded reply instead.
+    if is_further_back && let Some(oldest) = replies.entry_after(None, 1, is_displayed) {
+        scroll_to(oldest, screen, conversations);
+        return;
+    }
+
+    // There is no reply to scroll to.
+    position.settle();
+}
+
+/// Handles the stages `Opened` and `Summary`, which find out where the thread's unread replies
+/// start. That position is stored as the thread's `divider`.
+fn identify_first_unread(
+    thread: &mut OpenThread,
+    root: Identity,
+    summaries: &mut Summaries,
+    items: &Items,
+    now: Time,
+) {
+    let position = &mut thread.position;
+
+    // Request a fresh summary at once. A thread with unread replies waits for it, because the
+    // summary names the first of them.
     if matches!(position.stage, Stage::Opened) {
         summaries.invalidate(|other| other == root);
-        summaries.throttle.expedite(session.now());
+        summaries.throttle.expedite(now);
         let has_unread = items.new_replies(root.room, thread.root) > 0;
         position.stage = if has_unread { Stage::Summary } else { Stage::Settled };
     }
 
     if matches!(position.stage, Stage::Summary)
-        && let Some(known) =
-            summaries.find(root).filter(|known| known.freshness == Freshness::Fresh)
+        && let Some(known) = summaries.find(root)
+        && known.freshness == Freshness::Fresh
     {
         position.divider = known.summary.first_unread;
         position.stage = Stage::FirstUnread;
     }
+}
 
-    // The position to reach, and the most replies to load on the way there.
-    let (key, limit) = match &position.stage {
-        Stage::FirstUnread => (position.divider, REPLIES_MAX - PAGE as usize),
-        Stage::Reply(reply) => (reply.key, SEEK_MAX),
-        Stage::Scrolling => {
-            let entry = position.focus.map(|focus| focus.entry);
-            if entry.is_none_or(|id| screen.contains(id) || replies.get(id).is_none()) {
-                position.stage = Stage::Settled;
-            }
-            return;
-        }
-        _ => return,
-    };
-
-    if replies.above() == OlderEntries::Loading {
-        return;
-    }
-
-    let wanted = |entry: &RawEntry| preferences.is_unblocked(entry);
-    let location = key.map_or(EntryLocation::Nowhere, |key| replies.first_from(key, wanted));
-    let is_far = replies.newest_first().count() >= limit;
-    let (entry, is_first_unread) = match (location, &position.stage, key) {
-        (EntryLocation::Here(entry), stage, _) => (entry, matches!(stage, Stage::FirstUnread)),
-        // The target is further back, so load another page.
-        (EntryLocation::OlderEntries, ..) if !is_far => {
-            if session.can_use_activity() {
-                load_older_replies(conversations, session);
-            }
-            return;
-        }
-        // Paging won't reach the linked reply, so start again from that reply.
-        (_, Stage::Reply(reply), Some(key)) if is_far || replies.has_unloaded_newer() => {
-            replies.detach_at(key, RawEntry::clone(reply));
-            return load_older_replies(conversations, session);
-        }
-        // The first unread reply is too far back, so start at the oldest loaded one.
-        (EntryLocation::OlderEntries, ..)
-            if let Some(first) = replies.entry_after(None, 1, wanted) =>
-        {
-            (first, true)
-        }
-        _ => return position.settle(),
-    };
-
+/// Asks the front end to scroll the open thread to a loaded reply.
+fn scroll_to(entry: EntryId, screen: &Screen, conversations: &mut Conversations) {
+    // The front end scrolls once for each new serial number. The counter of entry IDs supplies it.
     let serial = conversations.next_entry_id().0;
     conversations.mark_changed(true);
 
-    if let Some(thread) = open_thread(conversations) {
-        thread.position.focus = Some(Focus { entry, serial, is_first_unread });
-        thread.position.stage =
-            if screen.contains(entry) { Stage::Settled } else { Stage::Scrolling };
-    }
+    let Some(thread) = open_thread(conversations) else { return };
+    let position = &mut thread.position;
+    let is_first_unread = matches!(position.stage, Stage::FirstUnread);
+    position.focus = Some(Focus { entry, serial, is_first_unread });
+    position.stage = if screen.contains(entry) { Stage::Settled } else { Stage::Scrolling };
 }
