@@ -1,4 +1,9 @@
-//! Slash commands: their grammar, help and completion, and the handlers for each group of commands.
+//! Slash commands, such as `/join tea`, for all front ends.
+//!
+//! [`grammar`] parses what the user has typed, and has the table of all commands. [`help`] and
+//! [`completion`] are based on that table, and [`confirm`] decides which input needs a second
+//! Enter. `format` turns long responses into text. The other modules each parse or execute one
+//! group of commands. The view dispatches a parsed command in `view/execute.rs`.
 
 pub mod attention;
 pub mod completion;

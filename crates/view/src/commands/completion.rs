@@ -1,4 +1,8 @@
 //! Tab completion of commands, rooms, users and emoji in the composer.
+//!
+//! The caller of [`complete`] supplies the candidates. This module decides which kind the word
+//! before the cursor asks for, and selects those that match: `come to #te` completes to `#tea`, for
+//! example.
 
 use chatty_protocol::types::pattern::Pattern;
 use chatty_protocol::types::strings::invisible::is_invisible;
@@ -6,12 +10,16 @@ use chatty_protocol::types::strings::invisible::is_invisible;
 use crate::commands::grammar::{password_at, takes_room};
 use crate::text::folded;
 
-/// The completions for the word before the cursor, in the order of the given names. Users should be
-/// ordered by who spoke last. `before` is all the text before the cursor.
+/// The shortest name after `:` that completes to emoji, in bytes. It keeps `:D` a smiley.
+const EMOJI_NAME_BYTES_MIN: usize = 2;
+
+/// The texts that can replace the word before the cursor. `before` is all the text before the
+/// cursor. `commands` come with their slash, and `rooms` and `people` without `#` or `@`. Matches
+/// keep the given order, so `people` should start with whoever posted last.
 ///
-/// A leading slash completes a command. `#`, or a command that takes a room, completes a room. `@`
-/// or no prefix completes a user. The prefix is kept. `:` and at least two characters of a name
-/// complete to emoji. Passwords are never completed.
+/// A slash at the start of the line completes a command. `#`, or a command that takes a room,
+/// completes a room. `@` or a plain word completes a user. A typed `#` or `@` is kept. `:` and at
+/// least two characters of a name complete an emoji. Passwords are never completed.
 pub fn complete<'c, 'r, 'p>(
     before: &str,
     commands: impl Iterator<Item = &'c str>,
@@ -24,37 +32,47 @@ pub fn complete<'c, 'r, 'p>(
 
     let word = before.rsplit(char::is_whitespace).next().unwrap_or_default();
     let preceding = before[..before.len() - word.len()].trim_matches(is_invisible);
-    // The command, if the word is its first argument.
+
+    // If `word` is a command's first argument, this is the command's name.
     let command = preceding.strip_prefix('/').filter(|name| !name.contains(char::is_whitespace));
 
     match word.chars().next() {
         None => Vec::new(),
-        Some('/') if preceding.is_empty() => with_prefix(commands, "", word),
-        Some(':') if word.trim_matches(':').len() >= 2 => {
+        Some('/') if preceding.is_empty() => matching_names(commands, "", word),
+        Some(':') if word.trim_matches(':').len() >= EMOJI_NAME_BYTES_MIN => {
             crate::emoji::complete(word).into_iter().map(|found| found.emoji.to_owned()).collect()
         }
-        Some('#') => with_prefix(rooms, "#", &word[1..]),
-        Some('@') => with_prefix(people, "@", &word[1..]),
-        Some(_) if command.is_some_and(takes_room) => with_prefix(rooms, "", word),
-        Some(_) => with_prefix(people, "", word),
+        Some('#') => matching_names(rooms, "#", &word[1..]),
+        Some('@') => matching_names(people, "@", &word[1..]),
+        Some(_) if command.is_some_and(takes_room) => matching_names(rooms, "", word),
+        Some(_) => matching_names(people, "", word),
     }
 }
 
-/// The names that start with `word`, ignoring case, each with `mark` in front. If there is a mark
-/// (`@` or `#`), they are followed by the names in which a search would find the word: in any part,
-/// and ignoring accents.
-fn with_prefix<'a>(names: impl Iterator<Item = &'a str>, mark: &str, word: &str) -> Vec<String> {
-    let begins = |name: &str| {
-        let mut letters = name.chars().flat_map(folded);
-        word.chars().flat_map(folded).all(|letter| letters.next() == Some(letter))
+/// The names that match `word`, each with `sigil` in front, which is `@`, `#` or empty.
+///
+/// The names that start with `word`, ignoring case, come first. With a sigil, looser matches
+/// follow: the names in which a search would find the word, in any part and ignoring accents. So
+/// `@lee` gives `@Leela`, and then `@Ann-Lee`.
+fn matching_names<'a>(
+    names: impl Iterator<Item = &'a str>,
+    sigil: &str,
+    word: &str,
+) -> Vec<String> {
+    // `folded` removes a letter's case, and may yield several letters.
+    let starts_with_word = |name: &str| {
+        let mut name_letters = name.chars().flat_map(folded);
+        word.chars().flat_map(folded).all(|letter| name_letters.next() == Some(letter))
     };
-    let (mut found, others): (Vec<&str>, Vec<&str>) = names.partition(|name| begins(name));
+    let (mut found, others): (Vec<&str>, Vec<&str>) =
+        names.partition(|name| starts_with_word(name));
 
-    let pattern = Pattern::parse(word);
-    if !mark.is_empty() && !pattern.phrases().is_empty() {
-        found.extend(others.into_iter().filter(|name| pattern.is_match(name)));
+    // A search without phrases, such as one for punctuation alone, would match every name.
+    let search = Pattern::parse(word);
+    if !sigil.is_empty() && !search.phrases().is_empty() {
+        found.extend(others.into_iter().filter(|name| search.is_match(name)));
     }
-    found.into_iter().map(|name| format!("{mark}{name}")).collect()
+    found.into_iter().map(|name| format!("{sigil}{name}")).collect()
 }
 
 #[cfg(test)]
@@ -64,6 +82,7 @@ mod tests {
     use super::*;
     use crate::commands::grammar::commands;
 
+    /// The completions of `before` for a room's founder, with a fixed set of rooms and users.
     fn found(before: &str) -> Vec<String> {
         let rooms = ["lobby", "tea", "Teapot"];
         let people = ["Tom", "ann", "tea_lady", "Οδυσσέας", "zoë", "Ann-Lee", "Leela"];

@@ -1,8 +1,10 @@
-//! Asks for confirmation before a command that can't be undone, or a text that becomes many
-//! messages.
+//! Decides which drafts the user must confirm, and words the warnings. These are commands that
+//! can't be undone, and texts so long that they become many messages.
 //!
-//! The question appears in the timeline and the draft stays in the composer, so every front end
-//! gets it. Submitting the same draft again confirms; changing it cancels.
+//! When the user submits a draft, `view/submit.rs` calls `warning`. If there is a warning, it calls
+//! `is_confirmed`, which returns `false` the first time. The view then shows the warning, and the
+//! draft stays in the composer. Submitting the same draft again confirms it, and changing the draft
+//! cancels the question.
 
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::room::policy::Door;
@@ -21,10 +23,11 @@ use crate::requests::account::AccountCommand;
 use crate::session::Session;
 use crate::tr;
 
-/// The most messages that one text becomes without a question.
+/// A long text is split into several messages. If there are more than this, the user must confirm.
 const UNCONFIRMED_MESSAGES_MAX: usize = 3;
 
-/// A warning, if the command can't be undone.
+/// The warning for a command that can't be undone, or `None` for other input. It considers only the
+/// command, and not the state of any conversation.
 pub fn irreversible(command: &ParsedInput) -> Option<String> {
     let effect = match command {
         ParsedInput::Delete(room) => {
@@ -40,12 +43,14 @@ pub fn irreversible(command: &ParsedInput) -> Option<String> {
                 nick
             )
         }
+        // `/room public`.
         ParsedInput::Moderation(ModerationCommand::Room(Some(RoomSetting::Join(Door::Open)))) => {
             tr!(
                 "view-makes-room-public",
                 "This lets everyone read this room, including its earlier messages"
             )
         }
+        // As a role in the cluster, `Rank::Founder` means the owner.
         ParsedInput::Account(AccountCommand::ClusterRole(nick, Rank::Founder)) => {
             tr!("view-transfers-chat", "This transfers ownership of the cluster to {nick}", nick)
         }
@@ -67,8 +72,8 @@ pub fn last_member_warning(room: &str) -> String {
     )
 }
 
-/// Whether the user has been asked about this draft already. If not, records that they are being
-/// asked now.
+/// Records that the user is being asked about the current draft, and returns whether they had been
+/// asked about it before. `true` means that this submission is their confirmation.
 pub(crate) fn is_confirmed(
     active: ConversationId,
     composer: &Composer,
@@ -77,8 +82,9 @@ pub(crate) fn is_confirmed(
     conversations: &mut Conversations,
     session: &Session,
 ) -> bool {
-    // A message that arrives after the question can change which one the same command deletes.
-    let deleted = match parse(composer.draft(conversations)) {
+    // If a message arrives after the question, the same `/delete-message` may choose that one
+    // instead. So a confirmation counts only if the message to delete is still the same.
+    let to_delete = match parse(composer.draft(conversations)) {
         ParsedInput::Message(MessageCommand::Delete { words }) => {
             message_to_delete(active, &words, messages, preferences, conversations, session)
                 .and_then(|entry| entry.message())
@@ -87,9 +93,11 @@ pub(crate) fn is_confirmed(
     };
 
     let Some(conversation) = conversations.get_mut(&active) else { return true };
-    let was_asked = conversation.is_confirming && conversation.confirming_deletion == deleted;
+    let was_asked = conversation.is_confirming && conversation.confirming_deletion == to_delete;
+
+    // The composer clears `is_confirming` when the draft changes.
     conversation.is_confirming = true;
-    conversation.confirming_deletion = deleted;
+    conversation.confirming_deletion = to_delete;
     was_asked
 }
 
@@ -107,37 +115,47 @@ pub(crate) fn warning(
         | ParsedInput::Marked(_, text)
         | ParsedInput::In(_, text)
         | ParsedInput::Message(MessageCommand::Reply { text, .. })
-        | ParsedInput::Person(_, Some(text)) => {
-            let count = message_count(&text).filter(|count| *count > UNCONFIRMED_MESSAGES_MAX)?;
-            Some(tr!(
-                "view-long-text",
-                "This text is {kilobytes} KB and will be sent as {count} messages.",
-                kilobytes = text.len() / 1000,
-                count
-            ))
-        }
+        | ParsedInput::Person(_, Some(text)) => long_text_warning(&text),
         ParsedInput::Message(MessageCommand::Delete { words }) => {
             let entry =
                 message_to_delete(active, &words, messages, preferences, conversations, session)?;
             let author = session.author_of(entry)?;
             Some(deletion_warning(&author, &words))
         }
+        // Deleting an unused room loses nothing.
         ParsedInput::Delete(name)
             if conversations.get(&conversations.room_named(&name)).is_some_and(is_unused) =>
         {
             None
         }
+        // The only setting with a warning is `/room public`, which changes nothing in this case.
         ParsedInput::Moderation(ModerationCommand::Room(_)) if conversations.is_public(active) => {
             None
         }
         ParsedInput::Leave(name) => {
-            let id = name.map_or(active, |name| conversations.named(&name));
-            leave_warning(id, active, conversations)
+            let conv = name.map_or(active, |name| conversations.named(&name));
+            leave_warning(conv, active, conversations)
         }
-        // These fail outside a room.
+        // Moderation commands fail in a direct conversation, so there is nothing to confirm.
         ParsedInput::Moderation(_) if matches!(active, ConversationId::Person(_)) => None,
         command => irreversible(&command),
     }
+}
+
+/// The warning for a text that would be split into many messages.
+fn long_text_warning(text: &str) -> Option<String> {
+    // A text that is too long to send at all has no count, and needs no confirmation.
+    let count = message_count(text)?;
+    if count <= UNCONFIRMED_MESSAGES_MAX {
+        return None;
+    }
+
+    Some(tr!(
+        "view-long-text",
+        "This text is {kilobytes} KB and will be sent as {count} messages.",
+        kilobytes = text.len() / 1000,
+        count
+    ))
 }
 
 /// The warning for `/delete-message WORDS`. It does not quote the message, because the quote would
@@ -166,19 +184,25 @@ fn deletion_warning(author: &Author, words: &str) -> String {
     }
 }
 
-/// The warning for leaving the conversation `id`, if it is a private room that may be lost.
+/// The warning for leaving `conv`, if it is a private room whose last member the user may be.
 fn leave_warning(
-    id: ConversationId,
+    conv: ConversationId,
     active: ConversationId,
     conversations: &Conversations,
 ) -> Option<String> {
-    let room = conversations.get(&id)?;
-    if room.join_policy != Door::Invited || conversations.removal_reason(id).is_some() {
+    let room = conversations.get(&conv)?;
+    let is_private = room.join_policy == Door::Invited;
+    if !is_private {
         return None;
     }
 
-    // Only the active room's members are kept up to date.
-    if id != active {
+    let is_already_removed = conversations.removal_reason(conv).is_some();
+    if is_already_removed {
+        return None;
+    }
+
+    // Only the active room's members are kept up to date, so any other private room gets a warning.
+    if conv != active {
         return Some(tr!(
             "view-leaves-private-room",
             "{name} is private. Unless a member adds you again, you can never read it again.",
@@ -193,9 +217,10 @@ fn leave_warning(
 fn is_unused(room: &Conversation) -> bool {
     let is_message =
         |kind| matches!(kind, EntryKind::Message | EntryKind::Emote | EntryKind::Notice);
-    let messages = room.timeline.window(PAGE as usize, None, |entry| is_message(entry.kind));
-    room.status == ConversationStatus::Open
-        && room.members.total <= 1
-        && messages.lines.is_empty()
-        && messages.older == HistoryState::Complete
+    let newest_messages = room.timeline.window(PAGE as usize, None, |entry| is_message(entry.kind));
+
+    // The loaded entries prove that there are no messages only if no older ones remain to load.
+    let has_no_messages =
+        newest_messages.lines.is_empty() && newest_messages.older == HistoryState::Complete;
+    room.status == ConversationStatus::Open && room.members.total <= 1 && has_no_messages
 }

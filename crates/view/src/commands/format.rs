@@ -1,4 +1,6 @@
-//! Formats long responses as text: users, rooms, a topic, servers and pinned messages.
+//! Formats the answers to slash commands as plain text: lists of users, rooms, servers and pinned
+//! messages, a room's topic, and a change of nickname. The view shows the text in the timeline, as
+//! a note that only the user sees.
 
 use std::cmp::Reverse;
 
@@ -14,11 +16,12 @@ use crate::translation::translate;
 /// The maximum number of list entries that get their own line.
 const LISTED_MAX: usize = 200;
 
-/// The first entries, one per line, and a count of the rest. `all` is the total number of entries.
-pub(crate) fn listed(entries: impl Iterator<Item = String>, all: usize) -> String {
+/// Joins up to [`LISTED_MAX`] entries with line breaks, and says how many more there are. `total`
+/// is the number of all entries. An empty list becomes "(none)".
+pub(crate) fn listed(entries: impl Iterator<Item = String>, total: usize) -> String {
     let mut lines: Vec<String> = entries.take(LISTED_MAX).collect();
-    if all > LISTED_MAX {
-        lines.push(tr!("view-list-more", "and {count} more", count = all - LISTED_MAX));
+    if total > LISTED_MAX {
+        lines.push(tr!("view-list-more", "and {count} more", count = total - LISTED_MAX));
     }
 
     if lines.is_empty() {
@@ -28,27 +31,31 @@ pub(crate) fn listed(entries: impl Iterator<Item = String>, all: usize) -> Strin
     }
 }
 
-/// A room's participants: online first, then by rank and name. In a large room the first get a line
-/// each, and the rest are only named.
+/// Lists a room's participants: those who are online first, then by rank and by name. The first
+/// [`LISTED_MAX`] get a line each, and the rest are only named. `is_external` says whose name must
+/// be labelled as that of an external user.
 pub(crate) fn people(
     mut people: Vec<Participant>,
     is_external: impl Fn(AccountId) -> bool,
 ) -> String {
-    people.sort_by_cached_key(|one| {
-        (one.servers.is_empty(), Reverse(one.rank), one.nick.to_lowercase())
+    people.sort_by_cached_key(|person| {
+        let is_away = person.servers.is_empty();
+        (is_away, Reverse(person.rank), person.nick.to_lowercase())
     });
+
+    // Add labels such as "(bot)" to the names.
     for person in &mut people {
         person.nick =
             translate(&labelled_name(person.account, &person.nick, is_external(person.account)));
     }
 
-    let (first, others) = people.split_at(people.len().min(LISTED_MAX));
-    let text = listed(first.iter().map(person), first.len());
+    let (detailed, others) = people.split_at(people.len().min(LISTED_MAX));
+    let text = listed(detailed.iter().map(participant_line), detailed.len());
     if others.is_empty() {
         return text;
     }
 
-    let names: Vec<&str> = others.iter().map(|one| one.nick.as_str()).collect();
+    let names: Vec<&str> = others.iter().map(|person| person.nick.as_str()).collect();
     let more = tr!(
         "view-list-more-names",
         "and {count} more: {names}",
@@ -58,7 +65,8 @@ pub(crate) fn people(
     format!("{text}\n  {more}")
 }
 
-fn person(person: &Participant) -> String {
+/// A line such as `dan (moderator), at s2`, where `s2` is a server on which dan has the room open.
+fn participant_line(person: &Participant) -> String {
     let rank = match person.rank {
         Rank::Founder => format!(" ({})", tr!("view-role-founder", "founder")),
         Rank::Op => format!(" ({})", tr!("view-role-moderator", "moderator")),
@@ -75,7 +83,8 @@ fn person(person: &Participant) -> String {
     format!("  {}{rank}, {presence}", person.nick)
 }
 
-/// Reports the user's current nickname. `taken` is the requested one, if someone else holds it.
+/// Reports the user's current nickname. `taken` is the nickname that they asked for, if someone
+/// else holds it.
 pub(crate) fn nick_changed(nick: &str, taken: Option<&str>) -> String {
     match taken {
         Some(taken) => tr!(
@@ -88,12 +97,13 @@ pub(crate) fn nick_changed(nick: &str, taken: Option<&str>) -> String {
     }
 }
 
-/// The room list.
+/// Lists rooms, each with its size and topic.
 pub(crate) fn rooms(rooms: &[RoomInfo]) -> String {
-    listed(rooms.iter().map(room), rooms.len())
+    listed(rooms.iter().map(room_line), rooms.len())
 }
 
-fn room(room: &RoomInfo) -> String {
+/// A line such as `tea, 3 people: at five`.
+fn room_line(room: &RoomInfo) -> String {
     let topic = if room.topic.is_empty() { String::new() } else { format!(": {}", room.topic) };
     let people = if room.participants == 1 {
         tr!("view-one-person", "1 person")
@@ -103,15 +113,17 @@ fn room(room: &RoomInfo) -> String {
     format!("  {}, {people}{topic}", room.name)
 }
 
-/// A room's topic, with who set it and when (in Unix milliseconds) if known.
-pub(crate) fn topic(room: &str, topic: &str, set: Option<(String, u64)>, now_ms: u64) -> String {
+/// Describes a room's topic. `set_by` is the nickname of the user who set it and the time in Unix
+/// milliseconds, if those are known.
+pub(crate) fn topic(room: &str, topic: &str, set_by: Option<(String, u64)>, now_ms: u64) -> String {
     const HOUR_MS: u64 = 3_600_000;
-    let Some((nick, at_ms)) = set else {
+    let Some((nick, at_ms)) = set_by else {
         return tr!("view-topic", "Topic of {room}: {topic}", room, topic);
     };
 
     // Use relative times, because the time zone is unknown here.
-    let when = match now_ms.saturating_sub(at_ms) / HOUR_MS {
+    let age_hours = now_ms.saturating_sub(at_ms) / HOUR_MS;
+    let when = match age_hours {
         0 => tr!("view-ago-minutes", "less than an hour ago"),
         1 => tr!("view-ago-hour", "an hour ago"),
         hours @ 2..24 => tr!("view-ago-hours", "{count} hours ago", count = hours),
@@ -129,7 +141,8 @@ pub(crate) fn topic(room: &str, topic: &str, set: Option<(String, u64)>, now_ms:
     )
 }
 
-/// The servers, as one of them sees them.
+/// Lists the servers with their states: first the server to which the client is connected, and then
+/// its peers as that server sees them.
 pub(crate) fn servers(status: &Status) -> String {
     let connected = tr!("view-server-connected", "connected");
     let mut lines = vec![format!("  {}: {} ({connected})", status.server, status.state)];
@@ -145,13 +158,14 @@ pub(crate) fn servers(status: &Status) -> String {
     tr!("view-servers", "Servers:\n{list}", list = lines.join("\n"))
 }
 
-/// The pinned messages.
+/// Lists the pinned messages, each with its author.
 pub(crate) fn pinned(entries: &[&RawEntry]) -> String {
     if entries.is_empty() {
         return tr!("view-no-pins", "No pinned messages. Moderators can pin one with /pin TEXT.");
     }
-    let one = |entry: &&RawEntry| format!("  {}: {}", entry.author_label(), entry.summary());
-    tr!("view-pins", "pinned:\n{list}", list = listed(entries.iter().map(one), entries.len()))
+
+    let line = |entry: &&RawEntry| format!("  {}: {}", entry.author_label(), entry.summary());
+    tr!("view-pins", "pinned:\n{list}", list = listed(entries.iter().map(line), entries.len()))
 }
 
 #[cfg(test)]
@@ -182,7 +196,7 @@ mod tests {
 
     #[test]
     fn topic_shows_author_and_age() {
-        let by = |when| format!("Topic of deck, set by cook {when}: soup");
+        let expected = |when| format!("Topic of deck, set by cook {when}: soup");
         for (hours, when) in [
             (0, "less than an hour ago"),
             (1, "an hour ago"),
@@ -191,15 +205,15 @@ mod tests {
             (49, "2 days ago"),
         ] {
             let now_ms = 5 + hours * 3_600_000;
-            assert_eq!(topic("deck", "soup", Some(("cook".into(), 5)), now_ms), by(when));
+            assert_eq!(topic("deck", "soup", Some(("cook".into(), 5)), now_ms), expected(when));
         }
         assert_eq!(topic("deck", "soup", None, 5), "Topic of deck: soup");
     }
 
     #[test]
     fn large_room_names_everyone() {
-        let name = |nth| participant(&format!("p{nth:04}"), Rank::Member, &[]);
-        let text = people((1..=2000).map(name).collect(), |_| false);
+        let numbered = |nth| participant(&format!("p{nth:04}"), Rank::Member, &[]);
+        let text = people((1..=2000).map(numbered).collect(), |_| false);
         assert_eq!(text.lines().count(), LISTED_MAX + 1);
         assert!(text.contains("\n  and 1800 more: p0201, p0202, ") && text.ends_with(", p2000"));
     }

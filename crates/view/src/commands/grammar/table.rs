@@ -1,24 +1,29 @@
-//! The table of all slash commands with their help texts, and the lookups in it.
+//! The table of all slash commands, and the lookups in it. The parser, the help, completion and the
+//! page `docs/reference/commands.md` are all based on this table.
 //!
-//! A row's usage text also defines its commands: `"/op NICK, /deop NICK"` makes `op` and `deop` known words.
+//! A row describes one command or several related ones, and its usage text also defines them. For
+//! example, `"/op NICK, /deop NICK"` has two "forms", which make `op` and `deop` known commands. A
+//! "word" is what the user types after the slash: a command's canonical name from a form, or an
+//! alias for it.
 
 use chatty_protocol::event::Rank;
 
 use crate::commands::nearest::nearest;
 use crate::tr;
 
-/// One command, or several related ones.
+/// A row of the table: one command, or several related ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Command {
-    /// The commands with their arguments, separated by `", "`.
+    /// The forms of the commands, each with its slash and its arguments, separated by `", "`.
     pub usage: &'static str,
-    /// What they do.
+    /// What the commands do, in a few English words.
     pub what: &'static str,
-    /// Their heading in the help.
+    /// The heading under which the help lists the commands.
     pub group: &'static str,
     /// An example line.
     pub example: &'static str,
-    /// Aliases from other chat programs, each with the command that it stands for.
+    /// Aliases from other chat programs, as pairs of the alias and the canonical name, such as
+    /// `("j", "join")`.
     pub also: &'static [(&'static str, &'static str)],
 }
 
@@ -36,18 +41,22 @@ const fn row(
 pub(crate) const MESSAGES: &str = "Messages";
 /// The heading of the commands for a room's founder and moderators.
 pub(crate) const OPS: &str = "Ops";
-/// The commands under that heading that only the founder can use.
+/// The commands under [`OPS`] that only the founder can use.
 const FOUNDER_ONLY: [&str; 2] = ["transfer", "delete"];
 /// The heading of invitations and the cluster owner's commands.
 pub(crate) const OWNER: &str = "Owner";
 /// The heading of commands that exist for users of other chat programs.
 pub(crate) const ALSO: &str = "Also";
 
-/// A row's doc comment gives its details in `docs/reference/commands.md`, so links are relative to that page.
+/// Defines `COMMANDS` from a list of `row(heading, usage, summary, example, aliases)`.
+///
+/// A row's doc comment is text for users. The test below writes it to the "Details" column of
+/// `docs/reference/commands.md`, so its links are relative to that page.
 macro_rules! commands {
     ($($(#[doc = $doc:literal])* row $cells:tt,)+) => {
         /// All commands, in help order. Anything else is unknown.
         pub const COMMANDS: &[Command] = &[$(row $cells),+];
+        /// The lines of each row's doc comment, in the order of `COMMANDS`.
         #[cfg(test)]
         const DOCS: &[&[&str]] = &[$(&[$($doc),*]),+];
     };
@@ -205,7 +214,8 @@ commands! {
     row("More", "/help [COMMAND]", "list commands, or explain one", "/help join", &[("h", "help"), ("?", "help")]),
 }
 
-/// Commands of other programs that do not exist here, and what to use instead.
+/// Commands of other programs that chatty doesn't have. Each pair is a list of such words, and a
+/// hint on what to use instead.
 const UNSUPPORTED_HINTS: &[(&[&str], Hint)] = &[
     (&["server", "connect", "reconnect", "disconnect"], || {
         tr!(
@@ -228,19 +238,21 @@ const UNSUPPORTED_HINTS: &[(&[&str], Hint)] = &[
     }),
 ];
 
-/// A hint is a function, so that it is translated when it is shown.
+/// Returns the text of a hint. It is a function, so that the text is translated when it is shown.
 type Hint = fn() -> String;
 
-/// One way to use one command. A row lists one or more.
+/// One way to use one command. A row's usage text lists one or more forms.
 struct Form {
     /// The command without its slash, such as `op`.
     word: &'static str,
     /// The command with its slash and its arguments, such as `/op NICK`.
     usage: &'static str,
+    /// The row that lists this form.
     row: &'static Command,
 }
 
 impl Form {
+    /// Whether a user with this rank in the active room is offered the command.
     fn is_available_to(&self, rank: Rank) -> bool {
         match self.row.group {
             OPS if FOUNDER_ONLY.contains(&self.word) => rank == Rank::Founder,
@@ -261,34 +273,37 @@ fn forms() -> impl Iterator<Item = Form> {
     })
 }
 
-/// Every accepted word, with the command that it stands for.
+/// Every accepted word, paired with the canonical name that it stands for, such as
+/// `("join", "join")` and `("j", "join")`.
 pub(super) fn all_words() -> impl Iterator<Item = (&'static str, &'static str)> {
     let aliases = COMMANDS.iter().flat_map(|row| row.also.iter().copied());
     forms().map(|form| (form.word, form.word)).chain(aliases)
 }
 
-/// The commands with their slash, for completion. Moderation commands are included only if this
-/// rank can use them.
+/// The canonical names with their slash, such as `/join`, for completion and help. Moderation
+/// commands are included only if this rank can use them.
 pub fn commands(rank: Rank) -> impl Iterator<Item = &'static str> {
     let available = forms().filter(move |form| form.is_available_to(rank));
 
-    // A command with two forms has two adjacent rows, and should be listed once.
+    // A command with two forms, such as `/appoint`, has two adjacent rows. List it once.
     let mut previous = "";
     let distinct = available.filter(move |form| {
         let is_repeated = form.word == previous;
         previous = form.word;
         !is_repeated
     });
+
+    // A usage starts with the slash and the name.
     distinct.filter_map(|form| form.usage.split(' ').next())
 }
 
-/// The command that a word stands for, ignoring case.
+/// The canonical name for a typed word, ignoring case. `None` if the word is unknown.
 pub(super) fn canonical_command(typed: &str) -> Option<&'static str> {
     let typed = typed.to_lowercase();
     all_words().find(|(word, _)| *word == typed).map(|(_, command)| command)
 }
 
-/// The rows of the command that this word stands for.
+/// The rows that describe the command for a typed word. There are none if the word is unknown.
 pub(crate) fn rows_of(typed: &str) -> Vec<&'static Command> {
     let Some(command) = canonical_command(typed) else { return Vec::new() };
     forms().filter(|form| form.word == command).map(|form| form.row).collect()
@@ -299,14 +314,15 @@ pub(super) fn usage(command: &str) -> &'static str {
     forms().find(|form| form.word == command).map_or("", |form| form.usage)
 }
 
-/// Whether this command's first argument is a room name.
+/// Whether the command for a typed word takes a room's name as its first argument.
 pub(crate) fn takes_room(typed: &str) -> bool {
     let Some(command) = canonical_command(typed) else { return false };
     let first_argument = usage(command).split(' ').nth(1);
     first_argument.is_some_and(|argument| argument.contains("ROOM"))
 }
 
-/// The error message for an unknown command.
+/// The error message for an unknown word. It has a hint if the word is a command of another
+/// program, and otherwise suggests a similar command if there is one.
 pub(crate) fn unknown_command(typed: &str) -> String {
     let unsupported = UNSUPPORTED_HINTS
         .iter()
@@ -350,6 +366,7 @@ mod tests {
 
     #[test]
     fn reference_lists_every_slash_command() {
+        // The page has one table for each of these headings, and one for all other commands.
         let section_of = |row: &Command| match row.group {
             MESSAGES | OPS | OWNER | ALSO => row.group,
             _ => "General",
@@ -361,13 +378,14 @@ mod tests {
             {
                 let usage = format!("`{}`", row.usage.replace(", ", "`, `"));
                 let aliases = row.also.iter().map(|(alias, command)| {
-                    let is_ambiguous = row.usage.contains(", ");
-                    if is_ambiguous {
+                    let has_several_commands = row.usage.contains(", ");
+                    if has_several_commands {
                         format!("`/{alias}` for `/{command}`")
                     } else {
                         format!("`/{alias}`")
                     }
                 });
+                // Escape backslashes for Markdown.
                 let summary = row.what.replace('\\', "\\\\");
                 table.documented_row(
                     &[&usage, &summary, &aliases.collect::<Vec<_>>().join(", ")],
