@@ -1,6 +1,11 @@
-//! Emoji by their `:name:`, as on GitHub and Slack.
+//! Finds emoji by name, for reactions, for completion and in outgoing text.
 //!
-//! The WebAssembly build has no emoji data, so there these functions know no names. The web app loads its own on demand.
+//! A *shortcode* is a name between colons, such as `:tada:`, as on GitHub and Slack. An emoji is
+//! *fully qualified* if it has all the variation selectors that Unicode prescribes: the heart is
+//! then U+2764 U+FE0F, and not U+2764 alone.
+//!
+//! The WebAssembly build has no emoji data, so there these functions know no names. The web app
+//! loads its own data on demand, and passes its lookup function to [`set_shortcodes`].
 
 use std::cell::Cell;
 
@@ -17,39 +22,45 @@ pub struct NamedEmoji {
     pub name: &'static str,
 }
 
-/// The fully qualified form of an emoji, or the emoji with this name. The colons are optional.
+/// The fully qualified form of an emoji that was typed as itself or by name. The colons around a
+/// name are optional. `None` if there is no such emoji.
 pub fn lookup(typed: &str) -> Option<&'static str> {
     let name = typed.trim_matches(':').to_lowercase();
     data::qualified(typed)
-        .or_else(|| data::all().find(|found| found.name == name).map(|found| found.emoji))
+        .or_else(|| data::all().find(|named| named.name == name).map(|named| named.emoji))
         .or_else(|| data::by_unicode_name(&name.replace('_', " ")))
 }
 
-/// Returns the emoji with exactly this name.
+/// A function that returns the emoji with exactly this name, which has no colons.
 pub type Shortcodes = fn(name: &str) -> Option<String>;
 
 thread_local! {
-    static SHORTCODES: Cell<Shortcodes> = const { Cell::new(built_in) };
+    /// The function with which [`replace_shortcodes`] looks names up.
+    static SHORTCODES: Cell<Shortcodes> = const { Cell::new(built_in_shortcode) };
 }
 
-fn built_in(name: &str) -> Option<String> {
-    data::all().find(|found| found.name == name).map(|found| found.emoji.to_owned())
+fn built_in_shortcode(name: &str) -> Option<String> {
+    data::all().find(|named| named.name == name).map(|named| named.emoji.to_owned())
 }
 
-/// Sets the names that the views on this thread replace in outgoing text.
+/// Sets the function with which the views on this thread look up the shortcodes in outgoing text.
 pub fn set_shortcodes(shortcodes: Shortcodes) {
     SHORTCODES.set(shortcodes);
 }
 
-/// Replaces each known `:name:`, unless it is in code, a word or an address, or follows a backslash.
+/// Replaces each known shortcode with its emoji, unless the shortcode is in code, in a word or in a
+/// web address, or follows a backslash.
 pub(crate) fn replace_shortcodes(text: &str) -> String {
     let mut result = String::new();
     let mut rest = text;
-    while let Some(at) = rest.find([':', '`']) {
-        result.push_str(&rest[..at]);
-        rest = &rest[at..];
-        let is_inside = result.ends_with(|c: char| c.is_alphanumeric() || "/=\\".contains(c));
-        if !is_inside
+    // A colon may start a shortcode, and a backtick starts code.
+    while let Some(start) = rest.find([':', '`']) {
+        result.push_str(&rest[..start]);
+        rest = &rest[start..];
+
+        let is_in_word_or_escaped =
+            result.ends_with(|c: char| c.is_alphanumeric() || matches!(c, '/' | '=' | '\\'));
+        if !is_in_word_or_escaped
             && let Some((emoji, after)) = leading_shortcode(rest)
             && !ends_in_address(&result)
         {
@@ -58,15 +69,24 @@ pub(crate) fn replace_shortcodes(text: &str) -> String {
             continue;
         }
 
-        let code = rest.trim_start_matches('`');
-        let length = match &rest[..rest.len() - code.len()] {
-            "" => 1,
-            fence => code.find(fence).map_or(rest.len(), |end| end + 2 * fence.len()),
-        };
+        // Copy the colon, or the whole piece of code, unchanged.
+        let length = if rest.starts_with(':') { ':'.len_utf8() } else { leading_code_len(rest) };
         result.push_str(&rest[..length]);
         rest = &rest[length..];
     }
     result + rest
+}
+
+/// The length in bytes of the code at the start of a text, with its opening and closing backticks.
+/// Code that is never closed runs to the end of the text.
+fn leading_code_len(text: &str) -> usize {
+    // The fence is the opening run of backticks. An equal run closes the code.
+    let after_fence = text.trim_start_matches('`');
+    let fence = &text[..text.len() - after_fence.len()];
+    match after_fence.find(fence) {
+        Some(content_len) => fence.len() + content_len + fence.len(),
+        None => text.len(),
+    }
 }
 
 /// Whether the last word of a text is a web address.
@@ -74,40 +94,52 @@ fn ends_in_address(text: &str) -> bool {
     text.rsplit(char::is_whitespace).next().is_some_and(|word| word.contains("://"))
 }
 
-/// The emoji whose shortcode starts a text, and what follows it.
+/// If a text starts with a known shortcode, returns its emoji and the text after the closing colon.
+/// A shortcode that runs into a word, as in `:tada:b`, doesn't count.
 fn leading_shortcode(text: &str) -> Option<(String, &str)> {
     let text = text.strip_prefix(':')?;
-    let (name, rest) =
-        text.split_at(text.find(|c: char| !c.is_ascii_alphanumeric() && !"_+-".contains(c))?);
-    let after = rest
-        .strip_prefix(':')
-        .filter(|after| !name.is_empty() && !after.starts_with(char::is_alphanumeric))?;
-    Some((SHORTCODES.get()(name)?, after))
+    let name_len = text.find(|c: char| !c.is_ascii_alphanumeric() && !"_+-".contains(c))?;
+    let (name, rest) = text.split_at(name_len);
+    let after = rest.strip_prefix(':')?;
+    if name.is_empty() || after.starts_with(char::is_alphanumeric) {
+        return None;
+    }
+
+    let find_emoji = SHORTCODES.get();
+    Some((find_emoji(name)?, after))
 }
 
-/// The emoji whose names contain this text, best match first, each once.
+/// The emoji whose names contain the typed text, best match first, each once.
 pub fn complete(typed: &str) -> Vec<NamedEmoji> {
     let typed = typed.trim_matches(':').to_lowercase();
     let mut found: Vec<NamedEmoji> =
-        data::all().filter(|found| found.name.contains(&typed)).collect();
-    found.sort_by_key(|found| (found.name != typed, !found.name.starts_with(&typed)));
+        data::all().filter(|named| named.name.contains(&typed)).collect();
+
+    // `false` sorts first: the exact name, then the names that start with the text, then the rest.
+    found.sort_by_key(|named| (named.name != typed, !named.name.starts_with(&typed)));
+
+    // An emoji can have several names. Keep only its best match.
     let mut seen = std::collections::BTreeSet::new();
-    found.into_iter().filter(|found| seen.insert(found.emoji)).take(COMPLETIONS_MAX).collect()
+    found.into_iter().filter(|named| seen.insert(named.emoji)).take(COMPLETIONS_MAX).collect()
 }
 
+/// The built-in emoji data.
 #[cfg(not(target_arch = "wasm32"))]
 mod data {
     use crate::emoji::NamedEmoji;
 
+    /// The fully qualified form of an emoji, or `None` if the text is not an emoji.
     pub(super) fn qualified(emoji: &str) -> Option<&'static str> {
         emojis::get(emoji).map(emojis::Emoji::as_str)
     }
 
-    /// Many of Slack's names are Unicode's, such as `thinking face`.
+    /// The emoji with this Unicode name, such as `thinking face`. Many of Slack's shortcodes are
+    /// Unicode names with underscores.
     pub(super) fn by_unicode_name(name: &str) -> Option<&'static str> {
         emojis::iter().find(|emoji| emoji.name() == name).map(emojis::Emoji::as_str)
     }
 
+    /// Every emoji, once for each of its shortcodes.
     pub(super) fn all() -> impl Iterator<Item = NamedEmoji> {
         emojis::iter().flat_map(|emoji| {
             emoji.shortcodes().map(|name| NamedEmoji { emoji: emoji.as_str(), name })
@@ -115,6 +147,7 @@ mod data {
     }
 }
 
+/// The same functions without any data.
 #[cfg(target_arch = "wasm32")]
 mod data {
     pub(super) const fn qualified(_: &str) -> Option<&'static str> {

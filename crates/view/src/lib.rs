@@ -6,11 +6,14 @@
 //! Like the core, the view is pure: it uses no clock, terminal or browser, and the same inputs give
 //! the same screen.
 //!
-//! The view is made of parts. Each owns its state and timers, and borrows the other parts that it needs as its last
-//! parameters. Only [`view`] sees them all: it routes inputs, runs the steps that span many parts, and assembles the
-//! snapshot. A new feature is one more part; `typing` is a small example.
+//! The view is made of parts, such as `search` and `files`. Each part is a struct that owns its
+//! state and timers. A method that needs other parts borrows them as its last parameters. Only the
+//! [`view`] module sees all parts: it routes inputs, runs the steps that span many parts, and
+//! assembles the snapshot. A new feature is one more part; `typing` is a small example.
 //!
-//! Each module up to `messages` uses only those before it. The later ones also use each other.
+//! The order of the module declarations matters. The first group, up to `messages`, is the
+//! foundation: each module in it uses only those declared before it. The later modules may also use
+//! each other.
 
 pub mod translation;
 pub mod model;
@@ -65,7 +68,8 @@ pub use files::Destination;
 pub use model::*;
 pub use view::{Capability, Config, Input, View};
 
-// The paths of the released types.
+// The types of version 0.1 stay available under the paths and names that they were released with.
+// New code uses `model` instead.
 pub use released as screen;
 pub use released::{
     Act, Affair, Call, Conv, Crowd, Entry, Front, Kind, Line, LineId, Look, Older, Screen, Sees,
