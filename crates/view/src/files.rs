@@ -1,4 +1,9 @@
-//! Attachments: [`tickets`] for the files on screen, and the user's [`uploads`].
+//! The part of the view that handles the files attached to messages.
+//!
+//! The view never transfers a file's bytes. The front end does that, with a *file ticket*: a string
+//! that authorizes the transfer. [`Tickets`] fetches each file's ticket and status from the
+//! servers, and [`uploads`] tracks the user's own unfinished uploads. This module combines the two
+//! into the [`FileSummary`] that a front end shows.
 
 mod uploads;
 
@@ -12,7 +17,8 @@ use crate::model::{ConversationId, FileStatus, FileSummary};
 use crate::session::Session;
 pub use uploads::Destination;
 
-/// The files of messages. Uploads need tickets, and end when the tickets report them replicated.
+/// The files' tickets and the user's uploads. They belong together because an upload needs a
+/// ticket, and ends when `tickets` has the file as replicated.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Files {
     pub(crate) tickets: Tickets,
@@ -22,14 +28,16 @@ pub(crate) struct Files {
 }
 
 impl Files {
-    /// The file of a message in any conversation.
+    /// Describes the file of a quoted message, which may be in any conversation. `None` if the
+    /// message has no file.
     pub(crate) fn render_quoted(&self, message: Identity, entry: &RawEntry) -> Option<FileSummary> {
         let mut file = FileSummary::new(entry.file.clone()?);
         (file.ticket, file.state) = self.tickets.get(Some(message));
         Some(file)
     }
 
-    /// An entry's file, with its ticket and its upload.
+    /// Describes the file of an entry in `conv`, including the user's upload of it. `None` if the
+    /// entry has no file.
     pub(crate) fn render(
         &self,
         conv: ConversationId,
@@ -37,11 +45,14 @@ impl Files {
         session: &Session,
     ) -> Option<FileSummary> {
         let mut file = FileSummary::new(entry.file.clone()?);
+
+        // An entry has no message until a server has stored it.
         let message: Option<Identity> =
             entry.message().map(|message| session.identity(conv, message));
         (file.ticket, file.state) = self.tickets.get(message);
         file.upload = self.upload_of(entry.id, message);
 
+        // Until a server has the whole file, the user's own upload determines its status.
         if let Some(upload) = &file.upload
             && !matches!(file.state, FileStatus::Stored | FileStatus::Replicated)
         {
@@ -50,10 +61,9 @@ impl Files {
         }
         Some(file)
     }
-}
 
-impl Files {
-    /// Sends the next request for tickets, if one is due.
+    /// Sends the next request for tickets, if one is due. It covers the files of the uploads, of
+    /// the `quoted` messages and of the active conversation.
     pub(crate) fn refresh_tickets(
         &mut self,
         quoted: impl Iterator<Item = Identity>,

@@ -1,9 +1,14 @@
 //! Tracks the user's uploads, from the check of the limits until the file is replicated.
 //!
+//! Before it prepares a file, a front end can ask whether the server would accept that size. This
+//! is a *check*.
+//!
 //! An upload starts as a message that describes the file. Once a server has stored that message,
-//! the view fetches a *file ticket*, with which the front end transfers the bytes and then reports
-//! its progress here. The [`Ticket`] type is something else: it identifies the request that sends
-//! the message.
+//! the view fetches a *file ticket*, with which the front end transfers the bytes. The front end
+//! reports its progress here. An interrupted upload can be *resumed*, which transfers the file of
+//! the stored message without sending a new message.
+//!
+//! The [`Ticket`] type is not a file ticket: it identifies the request that sends the message.
 
 use std::sync::Arc;
 
@@ -33,7 +38,7 @@ use crate::translation::translate;
 /// The maximum number of unfinished uploads, and of remembered checks.
 const UPLOADS_MAX: usize = 100;
 
-/// Where a message goes, and what it replies to.
+/// Where the message with a file goes, and what it replies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Destination {
     pub(crate) conv: ConversationId,
@@ -47,13 +52,16 @@ pub(crate) struct Uploads {
     checks: Vec<UploadCheck>,
 }
 
+/// An upload whose file is not replicated yet.
 #[derive(Clone, Debug)]
 struct PendingUpload {
     id: UploadId,
     file: Arc<Attachment>,
     conv: ConversationId,
     stage: Stage,
+    /// The progress that the front end last reported.
     sent_bytes: u64,
+    /// Why the message or the transfer has failed, as a text for the user.
     error: Option<String>,
     /// Whether the user has cancelled the upload. The outbox can't withdraw a message, so the
     /// message is deleted as soon as it is stored.
@@ -63,8 +71,13 @@ struct PendingUpload {
 /// How far an upload's message has got.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
-    /// The message is in the outbox, or has failed. Holds its request and its timeline entry.
-    Unsent(Ticket, EntryId),
+    /// The message is in the outbox, or has failed.
+    Unsent {
+        /// The ticket of the request that sends the message.
+        ticket: Ticket,
+        /// The timeline entry that shows the message.
+        entry_id: EntryId,
+    },
     /// A server has stored the message, so the file can be transferred.
     Stored(Identity),
 }
@@ -74,13 +87,18 @@ impl PendingUpload {
     const fn message(&self) -> Option<Identity> {
         match self.stage {
             Stage::Stored(message) => Some(message),
-            Stage::Unsent(..) => None,
+            Stage::Unsent { .. } => None,
         }
     }
 
     /// Whether this entry shows the unsent message of the upload.
-    fn is_shown_as(&self, entry: EntryId) -> bool {
-        matches!(self.stage, Stage::Unsent(_, own) if own == entry)
+    fn is_shown_as(&self, id: EntryId) -> bool {
+        matches!(self.stage, Stage::Unsent { entry_id, .. } if entry_id == id)
+    }
+
+    /// Whether the request with this ticket sends the unsent message of the upload.
+    fn is_sent_with(&self, request: Ticket) -> bool {
+        matches!(self.stage, Stage::Unsent { ticket, .. } if ticket == request)
     }
 }
 
@@ -89,10 +107,12 @@ impl Uploads {
         &self.checks
     }
 
+    /// Whether no further upload can start.
     pub(crate) fn is_full(&self) -> bool {
         self.pending.len() >= UPLOADS_MAX
     }
 
+    /// The uploads' messages that a server has stored.
     pub(super) fn messages(&self) -> impl Iterator<Item = Identity> {
         self.pending.iter().filter_map(PendingUpload::message)
     }
@@ -103,14 +123,14 @@ impl Uploads {
 
     /// The upload whose message is being sent by the request with this ticket.
     fn sent_with(&mut self, ticket: Ticket) -> Option<&mut PendingUpload> {
-        self.pending
-            .iter_mut()
-            .find(|upload| matches!(upload.stage, Stage::Unsent(own, _) if own == ticket))
+        self.pending.iter_mut().find(|upload| upload.is_sent_with(ticket))
     }
 
-    fn add(&mut self, entry: EntryId, conv: ConversationId, file: Arc<Attachment>, stage: Stage) {
+    /// Starts to track an upload. Entry IDs are unique, so the number of `id` also serves as the
+    /// upload's ID.
+    fn add(&mut self, id: EntryId, conv: ConversationId, file: Arc<Attachment>, stage: Stage) {
         self.pending.push(PendingUpload {
-            id: UploadId(entry.0),
+            id: UploadId(id.0),
             file,
             conv,
             stage,
@@ -120,10 +140,11 @@ impl Uploads {
         });
     }
 
-    /// Tracks an outgoing message if it has a file. A message that is sent again keeps its upload.
+    /// Tracks an outgoing message if it has a file. A message that is sent again keeps its upload,
+    /// because both share the same `Arc` of the file.
     pub(crate) fn on_outgoing(&mut self, conv: ConversationId, ticket: Ticket, entry: &RawEntry) {
         let Some(file) = &entry.file else { return };
-        let stage = Stage::Unsent(ticket, entry.id);
+        let stage = Stage::Unsent { ticket, entry_id: entry.id };
         match self.pending.iter_mut().find(|upload| Arc::ptr_eq(&upload.file, file)) {
             Some(upload) => {
                 upload.stage = stage;
@@ -139,7 +160,7 @@ impl Uploads {
         }
     }
 
-    /// Stops the upload of a stored message that has become an outgoing one again.
+    /// Stops the transfer for a stored message that has failed, and is outgoing again as `entry`.
     pub(crate) fn revert_stored(
         &mut self,
         message: Identity,
@@ -148,10 +169,11 @@ impl Uploads {
     ) {
         let upload = self.pending.iter_mut().find(|upload| upload.message() == Some(message));
         let Some(upload) = upload else { return };
-        upload.stage = Stage::Unsent(ticket, entry.id);
+        upload.stage = Stage::Unsent { ticket, entry_id: entry.id };
         upload.sent_bytes = 0;
 
-        // A retry finds its upload by this pointer, which the server's echo has replaced.
+        // On a retry, `on_outgoing` finds the upload by this pointer. The entry lost the pointer
+        // when the server's copy of the message replaced it.
         entry.file = Some(upload.file.clone());
     }
 
@@ -161,11 +183,12 @@ impl Uploads {
         }
     }
 
-    /// Moves uploads from the guessed ID of a room to the ID that a server has reported.
-    pub(crate) fn correct_conversation(&mut self, from: ConversationId, to: ConversationId) {
+    /// Moves uploads to the real ID of their room. The view guesses a room's ID from its name until
+    /// a server reports it.
+    pub(crate) fn correct_conversation(&mut self, guessed: ConversationId, real: ConversationId) {
         for upload in &mut self.pending {
-            if upload.conv == from {
-                upload.conv = to;
+            if upload.conv == guessed {
+                upload.conv = real;
             }
         }
     }
@@ -191,23 +214,24 @@ impl Files {
         listed.map(|upload| self.render_upload(upload)).collect()
     }
 
-    /// The upload of a timeline entry, if it has one. `message` is `None` while it is unsent.
-    pub(super) fn upload_of(&self, entry: EntryId, message: Option<Identity>) -> Option<Upload> {
+    /// The upload of a timeline entry, if it has one. `message` is the entry's message, or `None`
+    /// while no server has stored it.
+    pub(super) fn upload_of(&self, id: EntryId, message: Option<Identity>) -> Option<Upload> {
         let is_match = |upload: &&PendingUpload| {
-            upload.is_shown_as(entry) || (message.is_some() && upload.message() == message)
+            upload.is_shown_as(id) || (message.is_some() && upload.message() == message)
         };
         self.uploads.pending.iter().find(is_match).map(|upload| self.render_upload(upload))
     }
 
     fn render_upload(&self, upload: &PendingUpload) -> Upload {
-        let (ticket, _) = self.tickets.get(upload.message());
+        let (file_ticket, _) = self.tickets.get(upload.message());
         Upload {
             id: upload.id,
             name: upload.file.name.clone(),
             size: upload.file.size,
             hash: hex::encode(&upload.file.hash),
             link: upload.message().map(link::format),
-            ticket,
+            ticket: file_ticket,
             sent_bytes: upload.sent_bytes,
             error: upload.error.clone(),
         }
@@ -235,7 +259,9 @@ impl Files {
         );
     }
 
-    /// The user's loaded message with this file, if its upload was interrupted.
+    /// Finds a loaded message of the user that has the same file, and whose upload was interrupted.
+    /// The caller can resume that upload instead of sending the file again. An empty `caption`
+    /// matches any text.
     pub(crate) fn unfinished_copy(
         &self,
         conv: ConversationId,
@@ -254,8 +280,10 @@ impl Files {
 
             let Some(shown) = self.render(conv, entry, session) else { continue };
             let is_interrupted = match shown.state {
+                // A server still reports an upload, but this session has none for the file.
                 FileStatus::Uploading => shown.upload.is_none(),
-                state => state == FileStatus::Incomplete,
+                FileStatus::Incomplete => true,
+                _ => false,
             };
             if is_interrupted {
                 return Some(session.identity(conv, message));
@@ -264,7 +292,8 @@ impl Files {
         None
     }
 
-    /// Resumes the upload for the message with this link, if that is one of the user's own.
+    /// Resumes the upload for the message with this link, if that is one of the user's own
+    /// messages.
     pub(crate) fn resume_upload(
         &mut self,
         link: &str,
@@ -276,12 +305,14 @@ impl Files {
             && let Some(file) = file.to_attachment()
             && !self.uploads.is_full()
         {
+            // The conversation may not be listed yet. `advance_upload` then fills it in later.
             let conv = conversations.in_room(message.room, session).unwrap_or_default();
             self.resume(conv, message, file, conversations);
         }
     }
 
-    /// Uploads the file of a message that is already stored.
+    /// Resumes the upload for a stored message. If the upload is already tracked, only clears its
+    /// error.
     pub(crate) fn resume(
         &mut self,
         conv: ConversationId,
@@ -330,12 +361,12 @@ impl Files {
         }
     }
 
-    /// Restarts an upload. If the message itself has failed, returns its entry, which the caller
-    /// must send again.
+    /// Restarts an upload. If its message is unsent, returns that message's entry, which the caller
+    /// must send again. Otherwise returns `None`, and fetches new file tickets.
     pub(crate) fn retry_upload(&mut self, id: UploadId) -> Option<EntryId> {
         let upload = self.uploads.get_mut(id)?;
         match upload.stage {
-            Stage::Unsent(_, entry) => Some(entry),
+            Stage::Unsent { entry_id, .. } => Some(entry_id),
             Stage::Stored(_) => {
                 upload.error = None;
                 self.tickets.renew();
@@ -344,31 +375,36 @@ impl Files {
         }
     }
 
+    /// Cancels an upload, and removes or deletes its message.
     pub(crate) fn cancel_upload(&mut self, id: UploadId, conversations: &mut Conversations) {
         let Some(upload) = self.uploads.get_mut(id) else { return };
         upload.is_cancelled = true;
 
         // Hide an unsent message at once. `advance_upload` deletes one that is or gets stored.
-        let Stage::Unsent(ticket, entry) = upload.stage else { return };
+        let Stage::Unsent { ticket, entry_id } = upload.stage else { return };
         let Some(conversation) = conversations.get_mut(&upload.conv) else { return };
         let timeline = &mut conversation.timeline;
         let was_outgoing = timeline.take_outgoing(ticket).is_some();
-        if !was_outgoing && timeline.get(entry).is_some_and(|entry| entry.key.is_none()) {
-            timeline.remove(entry);
+
+        // A failed message is no longer outgoing. It stays in the timeline, without a key.
+        let has_failed = timeline.get(entry_id).is_some_and(|entry| entry.key.is_none());
+        if !was_outgoing && has_failed {
+            timeline.remove(entry_id);
         }
     }
 
-    /// Follows the uploads' messages, and drops the uploads that have ended.
+    /// Brings each upload up to date with its message, and drops the uploads that have ended.
     pub(crate) fn advance_uploads(
         &mut self,
         messages: &Messages,
         conversations: &mut Conversations,
         session: &mut Session,
     ) {
+        // The list is moved out because `advance_upload` borrows all of `self`.
         let mut pending = std::mem::take(&mut self.uploads.pending);
-        let before = pending.len();
+        let count_before = pending.len();
         pending.retain_mut(|upload| self.advance_upload(upload, messages, conversations, session));
-        conversations.mark_changed(pending.len() != before);
+        conversations.mark_changed(pending.len() != count_before);
         self.uploads.pending = pending;
     }
 
@@ -380,12 +416,14 @@ impl Files {
         conversations: &Conversations,
         session: &mut Session,
     ) -> bool {
-        if let Stage::Unsent(ticket, entry) = upload.stage {
+        // A message that the client gave up on can still turn out to be stored. Only its timeline
+        // entry shows that.
+        if let Stage::Unsent { ticket, entry_id } = upload.stage {
             let entry = conversations
                 .get(&upload.conv)
-                .and_then(|conversation| conversation.timeline.get(entry));
-            // Even a message that was given up can turn out to be stored.
+                .and_then(|conversation| conversation.timeline.get(entry_id));
             let Some(message) = entry.and_then(RawEntry::message) else {
+                // Keep the upload while its message is shown as failed, or is being sent.
                 return entry.is_some() || conversations.outbox.contains(ticket);
             };
             upload.stage = Stage::Stored(session.identity(upload.conv, message));
@@ -393,7 +431,7 @@ impl Files {
         }
         let Some(message) = upload.message() else { return true };
 
-        // A resumed upload can precede the list of conversations.
+        // An upload can be resumed before a server has listed its conversation.
         upload.conv = conversations.in_room(message.room, session).unwrap_or(upload.conv);
         if upload.is_cancelled {
             change_in(upload.conv, message, Change::Delete, session);
