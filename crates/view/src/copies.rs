@@ -1,7 +1,15 @@
-//! Keeps all copies of a message the same: in the timeline, the thread, quotes, the list of pins and search hits.
+//! Applies edits, reactions and deletions to every copy of a message that the view has.
 //!
-//! Whatever a server sends about a message is its whole state, and the last one received counts. The exceptions guard
-//! against a lagging server: a deletion is final, and an edit never replaces one with a greater ID.
+//! A message can be in its conversation's timeline, in the open thread, among the search hits, and
+//! in the conversation's `referenced` map. That map has the messages that are shown outside a
+//! timeline, such as quoted and pinned ones.
+//!
+//! A server always sends a message's whole current state, as [`Annotations`], and the state that
+//! arrives last counts. Two exceptions guard against a lagging server: a deletion is final, and an
+//! edit never replaces an edit with a greater ID.
+//!
+//! A copy is *stale* if updates to it may have been missed. [`crate::messages::refresh`] reads
+//! stale messages again.
 
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::annotations::MessagesStale;
@@ -20,7 +28,9 @@ use crate::search::Searcher;
 use crate::session::Session;
 use crate::tr;
 
-fn annotate(
+/// Applies a message's current state to its copies in a conversation. They are then no longer
+/// stale.
+fn annotate_copies(
     conv: ConversationId,
     message: MessageRef,
     annotations: &Annotations,
@@ -28,6 +38,7 @@ fn annotate(
 ) {
     let Some(conversation) = conversations.get_mut(&conv) else { return };
     conversation.staleness.settle(message);
+
     let mut has_changed = false;
     for timeline in conversation.timelines_mut() {
         if let Some(entry) = timeline.message_mut(message.author, message.mid) {
@@ -35,12 +46,14 @@ fn annotate(
         }
     }
 
+    // A value of `None` in `referenced` stands for a message that the server didn't have.
     if let Some(Some(entry)) = conversation.referenced.get_mut(&message) {
         has_changed |= entry.annotate(annotations);
     }
     conversations.mark_changed(has_changed);
 }
 
+/// Removes a deleted message from a conversation, and ends the user's edit of it.
 fn remove_copies(
     conv: ConversationId,
     message: MessageRef,
@@ -48,24 +61,33 @@ fn remove_copies(
     conversations: &mut Conversations,
     session: &mut Session,
 ) {
+    // If Activity is on, a placeholder keeps the replies to the message reachable.
     if session.has_activity() {
         conversations.keep_thread_of(conv, message);
     }
 
-    let unsent = session.client().ticket_of(message.mid).filter(|_| message.author == session.me());
+    // The user's own message may also still be shown as outgoing, under the ticket of its request.
+    let is_own = message.author == session.me();
+    let outgoing_ticket = if is_own { session.client().ticket_of(message.mid) } else { None };
+
     let Some(conversation) = conversations.get_mut(&conv) else { return };
     conversation.timelines_mut().for_each(|timeline| timeline.delete(message));
     conversation.referenced.remove(&message);
     conversation.staleness.settle(message);
-    if let Some(ticket) = unsent {
+    if let Some(ticket) = outgoing_ticket {
         conversation.timeline.take_outgoing(ticket);
     }
 
+    // If the user is reading far back and no loaded message is left, there is nothing to page from.
     let timeline = &conversation.timeline;
     let has_lost_position =
         timeline.below() == NewerEntries::Evicted && timeline.newest().is_none();
-    if matches!(&conversation.composer_mode, Some(Mode::Edit(edit)) if edit.message == Some(message))
-    {
+
+    let is_being_edited = match &conversation.composer_mode {
+        Some(Mode::Edit(edit)) => edit.message == Some(message),
+        _ => false,
+    };
+    if is_being_edited {
         conversation.end_composer_mode();
         let text =
             tr!("view-edited-message-deleted", "The message that you were editing was deleted.");
@@ -78,7 +100,8 @@ fn remove_copies(
 }
 
 impl Messages {
-    /// Updates the copies of a message that the server has sent, for whatever reason.
+    /// Updates the existing copies of a message from a new copy that the server has sent, whether
+    /// as a live event or in any page.
     pub(crate) fn absorb(
         &self,
         line: &Line,
@@ -90,11 +113,16 @@ impl Messages {
         let Some(message) = line.identity() else { return };
         let details = line.event.details();
         let annotations = details.annotations.unwrap_or_default();
-        conversations.mark_changed(search.update_hit(message, &annotations));
+        let has_hit_changed = search.update_hit(message, &annotations);
+        conversations.mark_changed(has_hit_changed);
 
         let Some(conv) = session.conversation_of(line) else { return };
-        let conversation = conversations.get(&conv);
-        if conversation.is_some_and(|c| c.referenced.get(&message.into()) == Some(&None)) {
+
+        // The conversation may refer to this message, which a server didn't have earlier.
+        let was_unavailable = conversations.get(&conv).is_some_and(|conversation| {
+            conversation.referenced.get(&message.into()) == Some(&None)
+        });
+        if was_unavailable {
             let entry = self.entry_of(conv, line, tickets, conversations, session);
             if let Some(conversation) = conversations.get_mut(&conv) {
                 conversation.referenced.insert(message.into(), entry);
@@ -102,18 +130,21 @@ impl Messages {
             conversations.mark_changed(true);
         }
 
-        // The user's own copy does not know whom the server found in it.
-        if details.attention != Default::default() {
-            for timeline in conversations.get_mut(&conv).into_iter().flat_map(|c| c.timelines_mut())
-            {
+        // `attention` is what the accepting server recorded, such as who must acknowledge an urgent
+        // message. A copy that this client made when sending the message lacks that.
+        if details.attention != Default::default()
+            && let Some(conversation) = conversations.get_mut(&conv)
+        {
+            for timeline in conversation.timelines_mut() {
                 if let Some(entry) = timeline.message_mut(message.account, message.mid) {
                     entry.attention.clone_from(&details.attention);
                 }
             }
         }
-        annotate(conv, message.into(), &annotations, conversations);
+        annotate_copies(conv, message.into(), &annotations, conversations);
     }
 
+    /// Applies a server's update about one message, such as an edit, a reaction or its deletion.
     pub(crate) fn on_update(
         &mut self,
         update: &MessageUpdate,
@@ -129,13 +160,16 @@ impl Messages {
 
         search.update_hit(*message, annotations);
         let Some(conv) = conversations.showing(*message, session) else { return };
-        annotate(conv, (*message).into(), annotations, conversations);
-        // After a gap, the client holds back the pages that it has read, and this message may be on one.
+        annotate_copies(conv, (*message).into(), annotations, conversations);
+
+        // While the client refetches entries that it has missed, it holds back the pages that have
+        // arrived. One of them may have this message as it was before this update.
         if session.client().is_rereading() {
             self.mark_all_stale(conv, conversations);
         }
     }
 
+    /// Remembers that a message is deleted, and removes its copies.
     pub(crate) fn on_deleted(
         &mut self,
         message: Identity,
@@ -148,13 +182,15 @@ impl Messages {
         search.drop_deleted_hits(&self.deleted);
         if let Some(conv) = conversations.showing(message, session) {
             remove_copies(conv, message.into(), navigation, conversations, session);
+
+            // The refresher also updates the placeholders of threads whose first message is gone.
             if session.has_activity() {
                 self.refresher.check(conv);
             }
         }
     }
 
-    /// Removes all messages of an account that was deleted with them.
+    /// Removes all messages of an account that was deleted together with its messages.
     pub(super) fn on_erased(
         &mut self,
         account: AccountId,
@@ -165,15 +201,22 @@ impl Messages {
     ) {
         self.deleted.insert_account(account);
         search.drop_deleted_hits(&self.deleted);
-        let held = conversations.iter().flat_map(|(conv, conversation)| {
-            let theirs = conversation.held().into_iter().filter(|held| held.author == account);
-            theirs.map(|message| (*conv, message))
-        });
-        for (conv, message) in held.collect::<Vec<_>>() {
+
+        let mut erased = Vec::new();
+        for (conv, conversation) in conversations.iter() {
+            for message in conversation.held() {
+                if message.author == account {
+                    erased.push((*conv, message));
+                }
+            }
+        }
+        for (conv, message) in erased {
             remove_copies(conv, message, navigation, conversations, session);
         }
     }
 
+    /// Handles a server's notice that updates were missed, in one conversation or in all. Their
+    /// messages are read again, and a search with hits in them is repeated.
     pub(crate) fn on_stale(
         &mut self,
         stale: MessagesStale,
@@ -190,7 +233,9 @@ impl Messages {
             Some(room) => conversations.in_room(room, session).into_iter().collect::<Vec<_>>(),
             None => conversations.iter().map(|(conv, _)| *conv).collect(),
         };
-        affected.into_iter().for_each(|conv| self.mark_all_stale(conv, conversations));
+        for conv in affected {
+            self.mark_all_stale(conv, conversations);
+        }
         search.repeat(stale.room, session);
     }
 }

@@ -1,9 +1,14 @@
 //! Keeps the account's conversation list and unread counts as the servers report them, and
 //! subscribes to the rooms' member lists.
 //!
-//! To *follow* the account is to subscribe to its conversation list. Each new server first sends
-//! the whole list and then the changes. A *listing* is one conversation in such an update. Listings
-//! also cause the notifications for conversations that are not open in this session.
+//! To *follow* the account is to subscribe to its conversation list. The view does so again on each
+//! new server. The server sends the whole list, then its response, and then the changes. A
+//! *listing* is one conversation in such an update. Listings also cause the notifications for
+//! conversations that are not open in this session. For a room, they are then the only source.
+//!
+//! The view's [`Ticket`]s only grow, so they also serve as a clock. A conversation's `listed_at` is
+//! the newest ticket at the time of its last listing. If that is less than the ticket of the latest
+//! follow request, the current server has not listed the conversation.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -36,20 +41,20 @@ use crate::translation::{translate, translate_reason};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Follower {
     following: Following,
-    /// The latest request to follow the account.
-    request: Ticket,
-    /// Conversations whose unread counts the server is still loading, at most
-    /// [`CONVERSATIONS_MAX`].
+    /// The ticket of the latest request to follow the account.
+    follow_ticket: Ticket,
+    /// The conversations that the server has announced, and will list once it has loaded their
+    /// unread counts. At most [`CONVERSATIONS_MAX`].
     awaited: BTreeSet<RoomId>,
 }
 
-/// Who computes the unread counts.
+/// Whether the account is being followed, which decides who counts unread messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Following {
-    /// No server has responded yet.
+    /// The current server has not responded yet.
     #[default]
     Requested,
-    /// The servers count unread messages.
+    /// The server has sent the list, and counts unread messages.
     Yes,
     /// The servers are too old, so this session counts the messages that it receives.
     No,
@@ -58,8 +63,9 @@ pub(crate) enum Following {
 /// What is new in a listing that may cause a notification.
 struct News {
     conv: ConversationId,
-    /// Whether its last message is later than any that was listed before.
-    is_later: bool,
+    /// Whether the conversation's last message is later than any that was listed before.
+    has_newer_message: bool,
+    /// Whether the number of unread mentions has grown.
     has_more_mentions: bool,
 }
 
@@ -71,7 +77,7 @@ impl News {
             // Mentions still notify in a muted room.
             matches!(self.conv, ConversationId::Room(_)) && self.has_more_mentions
         } else if preferences.notifies_all(self.conv, session) {
-            self.is_later || self.has_more_mentions
+            self.has_newer_message || self.has_more_mentions
         } else {
             self.has_more_mentions || preferences.has_highlight(text)
         }
@@ -79,8 +85,9 @@ impl News {
 }
 
 impl Follower {
+    /// The ticket of the latest request to follow the account.
     pub(crate) const fn latest_request(&self) -> Ticket {
-        self.request
+        self.follow_ticket
     }
 
     /// Whether the current server has yet to send the list.
@@ -104,16 +111,18 @@ impl Follower {
         self.watch(active, conversations, session);
     }
 
-    /// Asks for the whole list. Messages that were already known cause no notifications.
+    /// Asks for the whole list, and waits for it as on a new server. Messages that were already
+    /// known cause no notifications.
     pub(crate) fn list_again(&mut self, active: ConversationId, session: &mut Session) {
         self.following = Following::Requested;
         self.follow_account(active, session);
     }
 
-    /// Follows the account, on behalf of the active or initial conversation.
+    /// Sends the request to follow the account. Every request is sent on behalf of a conversation:
+    /// `active` is the active one, or the one that will open first.
     pub(crate) fn follow_account(&mut self, active: ConversationId, session: &mut Session) {
         session.request_feature(active, RequestPurpose::Follow, &FollowAccount {});
-        self.request = session.last_ticket();
+        self.follow_ticket = session.last_ticket();
         self.awaited.clear();
     }
 
@@ -128,33 +137,35 @@ impl Follower {
         session: &mut Session,
     ) {
         let last_ticket = session.last_ticket();
-        let ConversationsUpdate { conversations: listed, gone, read_upto, later } = list;
+        let ConversationsUpdate { conversations: listings, gone, read_upto, later: still_loading } =
+            list;
         let capacity = CONVERSATIONS_MAX.saturating_sub(self.awaited.len());
-        self.awaited.extend(later.into_iter().take(capacity));
+        self.awaited.extend(still_loading.into_iter().take(capacity));
 
-        for listing in listed {
+        for listing in listings {
             let news =
                 self.apply_listing(&listing, &read_upto, last_ticket, conversations, session);
             let Some(news) = news else { continue };
             let Some(newest) = listing.newest else { continue };
 
-            // For rooms that are not open here, this is the only source of notifications.
+            // An open conversation gets its notifications from live events instead.
             let conv = news.conv;
             let is_open = conversations
                 .get(&conv)
                 .is_some_and(|conversation| conversation.status == ConversationStatus::Open);
-            let is_wanted =
+            let is_sender_wanted =
                 newest.account != session.me() && !preferences.is_ignored(newest.account);
             if news.notifies(&newest.text, preferences, session)
                 && !is_open
                 && listing.unread > 0
-                && is_wanted
+                && is_sender_wanted
                 && !preferences.notifications.is_quiet(session)
             {
                 reading.notify(conv, for_display(newest), outputs, conversations);
             }
         }
 
+        // Remove the conversations that the account has left.
         if !gone.is_empty() {
             let me = session.me();
             for room in &gone {
@@ -165,7 +176,8 @@ impl Follower {
         }
     }
 
-    /// Adds or updates one conversation. Returns `None` if the listing must cause no notification.
+    /// Adds or updates one conversation, and returns what is new in it. Returns `None` if the
+    /// listing must cause no notification.
     fn apply_listing(
         &mut self,
         listing: &Listing,
@@ -174,15 +186,18 @@ impl Follower {
         conversations: &mut Conversations,
         session: &mut Session,
     ) -> Option<News> {
+        // That the user has opened a group is only remembered while the group has no messages.
         if listing.newest.is_some() {
             conversations.forget_opened(listing.room);
         }
 
-        let is_awaited = self.awaited.remove(&listing.room);
+        let was_awaited = self.awaited.remove(&listing.room);
         let (conv, name) = match &listing.with {
             ConversationKind::Room { name, .. } => (ConversationId::Room(listing.room), name),
             ConversationKind::Person { account, nick } => (ConversationId::Person(*account), nick),
         };
+
+        // A conversation that the user has closed only returns with an unread message.
         if listing.unread == 0 && conversations.closed().contains(&conv) {
             return None;
         }
@@ -190,40 +205,47 @@ impl Follower {
         conversations.on_room_renamed(conv, name, session);
         let conversation = conversations.get_or_insert(conv, name);
         conversation.name.clone_from(name);
+        // The ID is from a server, and no longer a guess from the name.
         conversation.has_its_id = true;
 
         let has_more_mentions = listing.mentions > conversation.counts.mentions;
         let last_before = conversation.last;
         copy_listing(listing, read_upto, conversation, session);
-        let is_later = last_before < conversation.last;
+        let has_newer_message = last_before < conversation.last;
 
-        // It was gone and is listed again, so the user rejoined on another device.
+        // If a room that was gone is listed again, the user has rejoined it on another device.
         let was_removed = matches!(conversation.status, ConversationStatus::Removed(_));
-        let is_back = was_removed && conversation.listed_at.is_none();
-        if is_back {
+        let has_rejoined = was_removed && conversation.listed_at.is_none();
+        if has_rejoined {
             conversation.status = ConversationStatus::Listed;
         }
 
-        let was_listed_by_server = conversation.listed_at > Some(LISTED_BY_CACHE);
+        // A conversation may also have been listed only by the offline cache, or not at all.
+        let was_listed_by_server =
+            conversation.listed_at.is_some_and(|listed_at| listed_at > LISTED_BY_CACHE);
         conversation.listed_at = Some(last_ticket);
-        if is_back && conversations.active_id() == Some(conv) {
+        if has_rejoined && conversations.active_id() == Some(conv) {
             conversations.open(conv, session);
         }
 
-        // A room's first update describes earlier messages. The next server resends everything, and
-        // only what the previous one did not know is new.
-        let is_first = self.following != Following::Yes || is_awaited;
-        let has_changed = was_listed_by_server && (is_later || !is_first);
-        // A group conversation is listed by its first message, and again after it was closed.
-        let has_appeared = listing.room.is_conversation() && !is_first;
-        if has_appeared || has_changed {
-            Some(News { conv, is_later, has_more_mentions })
+        // A server's initial listing of a conversation describes earlier messages. It is only news
+        // if it has a message that the previous server did not list.
+        let is_initial = self.following != Following::Yes || was_awaited;
+        let has_changed = was_listed_by_server && (has_newer_message || !is_initial);
+
+        // A group conversation need not have been listed before. It is first listed with its first
+        // message, and again after the user has closed it.
+        let is_group_conversation = listing.room.is_conversation();
+        let is_group_news = is_group_conversation && !is_initial;
+        if is_group_news || has_changed {
+            Some(News { conv, has_newer_message, has_more_mentions })
         } else {
             None
         }
     }
 
-    /// Records whether the servers or this session count unread messages.
+    /// Handles the response to a follow request, which says whether the servers or this session
+    /// count unread messages. After `Following::Yes`, the whole list has arrived.
     pub(crate) fn on_response(
         &mut self,
         following: Following,
@@ -231,53 +253,58 @@ impl Follower {
         session: &Session,
     ) {
         self.following = following;
-        // Requests are resent after a failover, and old responses may arrive first. Only the newest
-        // counts.
+
+        // Requests are resent after a failover, and old responses may arrive first. The list is
+        // only known to be complete with the response to the newest request.
         let is_requested_again =
             session.pending().any(|(_, purpose)| *purpose == RequestPurpose::Follow);
         if following == Following::Yes && !is_requested_again {
             self.unlist_stale(conversations, session);
-            self.unlock_unlisted(conversations, session);
+            self.show_unlisted_as_public(conversations, session);
         }
+    }
+
+    /// Whether a conversation was listed before the latest follow request, but not since.
+    fn was_only_listed_earlier(&self, conversation: &Conversation) -> bool {
+        conversation.listed_at.is_some_and(|listed_at| listed_at < self.follow_ticket)
     }
 
     /// After a complete list, removes the conversations that only an earlier server reported. Those
     /// still loading keep their known counts, and open rooms stay even if this server does not list
     /// them.
     fn unlist_stale(&self, conversations: &mut Conversations, session: &Session) {
-        let follow = self.request;
         let me = session.me();
-        let awaited = self.awaited.clone();
         conversations.unlist(|conv, conversation| {
-            let is_open = matches!(conv, ConversationId::Room(_))
+            let is_open_room = matches!(conv, ConversationId::Room(_))
                 && conversation.status == ConversationStatus::Open;
-            let stays = is_open || awaited.contains(&room_of(*conv, me));
-            !stays && conversation.listed_at.is_some_and(|listed_at| listed_at < follow)
+            let stays = is_open_room || self.awaited.contains(&room_of(*conv, me));
+            !stays && self.was_only_listed_earlier(conversation)
         });
     }
 
     /// Stops showing an open room as private if only an earlier server said so. The room may have
     /// been lost with that server's disk, and the next message would create a public one of the
     /// same name.
-    fn unlock_unlisted(&self, conversations: &mut Conversations, session: &Session) {
-        let mut unlocked = Vec::new();
+    fn show_unlisted_as_public(&self, conversations: &mut Conversations, session: &Session) {
+        let mut now_public = Vec::new();
         for (conv, conversation) in conversations.iter_mut() {
             let ConversationId::Room(room) = *conv else { continue };
             let is_unlisted =
-                conversation.listed_at.is_some_and(|listed_at| listed_at < self.request)
-                    && !self.awaited.contains(&room);
+                self.was_only_listed_earlier(conversation) && !self.awaited.contains(&room);
+            let is_private = conversation.join_policy == Door::Invited;
 
-            // A message never creates a group conversation.
-            if is_unlisted && conversation.join_policy == Door::Invited && !room.is_conversation() {
+            // A group conversation is safe, because a message never creates one.
+            let is_group_conversation = room.is_conversation();
+            if is_unlisted && is_private && !is_group_conversation {
                 conversation.join_policy = Door::Open;
                 if let Some(rules) = &mut conversation.rules {
                     rules.door = Door::Open;
                 }
-                unlocked.push((*conv, conversation.name.clone()));
+                now_public.push((*conv, conversation.name.clone()));
             }
         }
 
-        for (conv, name) in unlocked {
+        for (conv, name) in now_public {
             let text = tr!(
                 "view-room-not-private-here",
                 "This server doesn't know {name} as a private room. Anyone may be able to read what you send there now.",
@@ -297,8 +324,9 @@ impl Follower {
         self.following != Following::Requested && !self.awaited.contains(&room)
     }
 
-    /// Subscribes to a room's member list, once per server. If the room was open before, also
-    /// requests its topic, because after a long outage only messages are refetched.
+    /// Subscribes to an open room's member list, once per server. If the room was already watched
+    /// on an earlier server, also requests its topic, because after a long outage only messages are
+    /// refetched.
     pub(crate) fn watch(
         &self,
         conv: ConversationId,
@@ -307,14 +335,18 @@ impl Follower {
     ) {
         let ConversationId::Room(room) = conv else { return };
         let Some(conversation) = conversations.get_mut(&conv) else { return };
-        if conversation.status != ConversationStatus::Open || conversation.watched == self.request {
+
+        // `watched` is the follow ticket at the time of the last subscription, which stands for the
+        // server. It has the default value if there was none since the room was opened.
+        let is_watched_here = conversation.watched == self.follow_ticket;
+        if conversation.status != ConversationStatus::Open || is_watched_here {
             return;
         }
 
-        let was_watched = conversation.watched != Ticket::default();
-        conversation.watched = self.request;
+        let was_watched_earlier = conversation.watched != Ticket::default();
+        conversation.watched = self.follow_ticket;
         session.request_feature(conv, RequestPurpose::Background, &WatchMembers { room });
-        if was_watched {
+        if was_watched_earlier {
             request_topic_event(conv, session);
         }
     }
@@ -336,21 +368,28 @@ fn copy_listing(
             translate_reason(session.client(), read_only_reason, Some(ErrorReason::CannotWrite));
     }
 
-    let last = listing.newest.as_ref().map(|newest| newest.key);
+    let newest_key = listing.newest.as_ref().map(|newest| newest.key);
     let counts = &mut conversation.counts;
     counts.unread = listing.unread;
     counts.mentions = listing.mentions;
     counts.first = listing.first_unread;
-    counts.newest = last.or(counts.newest);
+    counts.newest = newest_key.or(counts.newest);
 
     conversation.read_upto = read_upto.iter().find(|upto| upto.room == listing.room).cloned();
-    conversation.last = conversation.last.max(last);
+
+    // Unlike `counts.newest`, `last` never goes back, even if this server lags behind the last one.
+    conversation.last = conversation.last.max(newest_key);
 }
 
 /// Gives a message the nickname and the plain, translated text that a notification shows.
 fn for_display(message: LastMessage) -> LastMessage {
     let nick = author_label(message.account, &message.nick);
+
+    // Remove the prefix that marks a `/me` or a notice, and then the markup.
     let (_, body) = Manner::of(&message.text);
-    let text = translate(&summary::from_english(&summary::plain(body)));
+    let plain_text = summary::plain(body);
+
+    // The server summarizes a poll, a forward or a call in English. Other texts stay as they are.
+    let text = translate(&summary::from_english(&plain_text));
     LastMessage { nick, text, ..message }
 }

@@ -1,7 +1,15 @@
-//! What happens to messages after they are sent: edits, deletions, reactions, replies and threads, and links to them.
+//! Handles what happens to messages after they are sent: edits, deletions, reactions, threads and
+//! links to them.
 //!
-//! A message can be held in several places at once. `copies` applies each change to all of them, and [`refresh`]
-//! reads them again when changes may have been missed.
+//! - [`actions`] sends the user's changes to messages.
+//! - [`entries`] turns a server's events into timeline entries, and leaves out deleted messages.
+//! - [`refresh`] reads messages that are needed but not loaded, or whose updates may have been
+//!   missed.
+//! - [`thread`] opens a thread and loads its replies.
+//!
+//! The view can have several copies of one message, for example in the timeline and in the open
+//! thread. The methods of [`Messages`] in `copies.rs` apply each update from a server to all of
+//! them.
 
 pub(crate) mod actions;
 pub(crate) mod entries;
@@ -19,12 +27,14 @@ use crate::requests::RequestPurpose;
 use crate::requests::messages::MessageRequest;
 use crate::session::Session;
 
-/// Keeps the loaded messages current, and knows which of them the user can change.
+/// The part of the view that keeps the loaded messages current, and knows which of them the user
+/// can change. The messages themselves are in their conversations.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Messages {
     pub(crate) deleted: Deleted,
     pub(crate) refresher: Refresher,
-    /// The imported identities whose messages are the user's own.
+    /// The imported identities that the user has taken over. Their messages count as the user's
+    /// own.
     own_identities: Vec<AccountId>,
 }
 
@@ -37,12 +47,15 @@ impl Messages {
         self.own_identities = identities;
     }
 
-    /// Forgets what belongs to the previous account. Deletions hold for every account.
+    /// Forgets what belongs to the previous account, after a switch to another one. The deletions
+    /// stay, because they hold for every account.
     pub(crate) fn reset(&mut self) {
-        (self.refresher, self.own_identities) = Default::default();
+        self.refresher = Refresher::default();
+        self.own_identities = Vec::new();
     }
 }
 
+/// Requests the selected messages of a conversation. The view routes the response by `purpose`.
 pub(crate) fn read_messages(
     conv: ConversationId,
     purpose: MessageRequest,

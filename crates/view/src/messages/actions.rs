@@ -1,5 +1,13 @@
-//! Carries out the user's actions on a message: editing, deleting, pinning and reacting. Votes and
-//! reminders are also sent from here, as a [`Change`].
+//! Executes the user's actions on a message: editing, deleting, pinning and reacting.
+//!
+//! A front end names a message by the [`EntryId`] of its entry, and `Conversations::target` finds
+//! that entry in the active conversation. Edits, deletions and reactions become a [`Change`], as do
+//! the votes and reminders of other modules. A change passes through three functions:
+//!
+//! - [`change`] checks that there is room for it.
+//! - [`change_in`] queues it, if the front end works offline. Such a front end has a
+//!   [`ChangeQueue`], which it uses even while it is connected.
+//! - [`send_change`] sends the request, either at once or when the queue gets to it.
 //!
 //! A change is shown when the server's update arrives, so the screen never shows a state that no
 //! server has. Only a front end that works offline shows it earlier, as pending: see
@@ -24,14 +32,18 @@ use crate::requests::messages::{Change, MessageRequest};
 use crate::session::Session;
 use crate::{emoji, tr};
 
-/// How long a reminder may take to reach a server.
+/// How far in the future a reminder is set at least, so that its time doesn't pass on the way to a
+/// server.
 const REMINDER_LEAD_MS: u64 = 5000;
 
 impl Messages {
+    /// Whether the message is by the user, or by an imported identity that they have taken over.
     fn is_own(&self, message: MessageRef, session: &Session) -> bool {
         message.author == session.me() || self.own_identities.contains(&message.author)
     }
 
+    /// Whether the user can edit a message: it is their own, they can post in its conversation, and
+    /// it has editable text. A message that is not loaded is assumed to have such text.
     pub(crate) fn can_edit(
         &self,
         conv: ConversationId,
@@ -39,13 +51,16 @@ impl Messages {
         conversations: &Conversations,
         session: &Session,
     ) -> bool {
-        let entry =
-            || conversations.get(&conv).and_then(|conversation| conversation.message(message));
-        self.is_own(message, session)
-            && conversations.read_only_reason(conv).is_none()
-            && entry().is_none_or(|entry| entry.editable_text().is_some())
+        if !self.is_own(message, session) || conversations.read_only_reason(conv).is_some() {
+            return false;
+        }
+
+        let entry = conversations.get(&conv).and_then(|conversation| conversation.message(message));
+        entry.is_none_or(|entry| entry.editable_text().is_some())
     }
 
+    /// Whether the user can delete a message: they are its author or a moderator, and are still in
+    /// its conversation.
     pub(crate) fn can_delete(
         &self,
         conv: ConversationId,
@@ -53,14 +68,14 @@ impl Messages {
         conversations: &Conversations,
         session: &Session,
     ) -> bool {
-        let is_moderator = conversations
-            .get(&conv)
-            .is_some_and(|conversation| conversation.rank >= Some(Rank::Op));
+        let rank = conversations.get(&conv).and_then(|conversation| conversation.rank);
+        let is_moderator = rank.is_some_and(|rank| rank >= Rank::Op);
         (self.is_own(message, session) || is_moderator)
             && conversations.removal_reason(conv).is_none()
     }
 
-    /// The message that an entry of the active conversation shows, if the user can edit it.
+    /// The active conversation and the message that its entry `id` shows, if the user can edit that
+    /// message.
     pub(crate) fn editable(
         &self,
         id: EntryId,
@@ -121,20 +136,20 @@ pub(crate) fn edit_message(
     let text = text.trim_end().trim_start_matches(['\r', '\n']);
     let entry = conversations.get(&conv).and_then(|conversation| conversation.message(message));
 
-    // The label of a message's file counts towards its length.
+    // If the message has a file, the label that describes the file counts towards its length.
     let bytes = entry.map_or(text.len(), |entry| entry.labelled(text).len());
+    // A message with an explicit kind, such as a forward, still has content without any text.
     let can_be_empty = entry.is_some_and(|entry| entry.is_kind_fixed);
-    let problem = match bytes {
-        0 if !can_be_empty => Some(tr!(
-            "view-edit-empty",
-            "A message can't be empty. To remove it, delete it instead."
-        )),
-        0..=TEXT_BYTES_MAX => conversations.read_only_reason(conv),
-        _ => Some(tr!(
+    let problem = if bytes == 0 && !can_be_empty {
+        Some(tr!("view-edit-empty", "A message can't be empty. To remove it, delete it instead."))
+    } else if bytes > TEXT_BYTES_MAX {
+        Some(tr!(
             "view-edit-too-long",
             "An edit can have at most {kilobytes} KB.",
             kilobytes = TEXT_BYTES_MAX / 1000
-        )),
+        ))
+    } else {
+        conversations.read_only_reason(conv)
     };
 
     if let Some(problem) = problem {
@@ -142,29 +157,34 @@ pub(crate) fn edit_message(
         return false;
     }
 
-    // An unchanged text is still sent if it has to override a pending edit.
+    // An unchanged text needs no request, unless it has to override a pending edit.
     let is_same = entry.is_some_and(|entry| entry.editable_text().as_deref() == Some(text));
     let is_edit = |change: &Change| matches!(change, Change::Edit(_));
-    if !is_same || pending_changes(conv, message, session).any(is_edit) {
-        return change(conv, message, Change::Edit(text.to_owned()), conversations, session);
+    if is_same && !pending_changes(conv, message, session).any(is_edit) {
+        return true;
     }
-    true
+    change(conv, message, Change::Edit(text.to_owned()), conversations, session)
 }
 
+/// Deletes the message of an entry, for everyone.
 pub(crate) fn delete_entry(id: EntryId, conversations: &mut Conversations, session: &mut Session) {
     if let Some((conv, message, _)) = conversations.target(id) {
         change(conv, message, Change::Delete, conversations, session);
     }
 }
 
+/// Pins the message of an entry, if it is in a room. A pin is not a [`Change`], so it is never
+/// queued.
 pub(crate) fn pin_entry(id: EntryId, conversations: &Conversations, session: &mut Session) {
     if let Some((conv @ ConversationId::Room(room), message, _)) = conversations.target(id) {
+        // `Place::Up` pins the message, where `Place::Down` would unpin it.
         let pin = Pin { room, author: message.author, line: message.mid, place: Place::Up };
         session.request_feature(conv, RequestPurpose::Done(pinned_text()), &pin);
     }
 }
 
-/// Adds or removes a reaction. If `add` is `None`, toggles it.
+/// Adds or removes the user's reaction to an entry's message. `typed` is an emoji or its name.
+/// `add` is `Some(true)` to add the reaction, `Some(false)` to remove it, and `None` to toggle it.
 pub(crate) fn react(
     id: EntryId,
     typed: &str,
@@ -173,9 +193,11 @@ pub(crate) fn react(
     session: &mut Session,
 ) {
     let Some((conv, message, entry)) = conversations.target(id) else { return };
-    // The message may have this emoji in a form that is not fully qualified.
-    let is_shown = entry.reactions.iter().any(|reaction| reaction.emoji == typed);
-    let emoji = if is_shown { typed } else { emoji::lookup(typed).unwrap_or(typed) };
+
+    // `lookup` returns an emoji's fully qualified form. If the message already has a reaction in
+    // exactly the typed form, keep that form, so that the two count as the same reaction.
+    let is_existing = entry.reactions.iter().any(|reaction| reaction.emoji == typed);
+    let emoji = if is_existing { typed } else { emoji::lookup(typed).unwrap_or(typed) };
     let emoji = emoji.to_owned();
     if check_reaction(&emoji).is_err() {
         let text = tr!(
@@ -186,17 +208,19 @@ pub(crate) fn react(
     }
 
     // The user's latest pending change takes precedence over what the servers have confirmed.
-    let pending = pending_changes(conv, message, session).filter_map(|change| match change {
+    let pending_adds = pending_changes(conv, message, session).filter_map(|change| match change {
         Change::React { emoji: other, add } if *other == emoji => Some(*add),
         _ => None,
     });
-    let has_reacted = pending.last().unwrap_or_else(|| {
-        entry.reactions.iter().any(|other| other.emoji == emoji && other.includes(session.me()))
+    let has_reacted = pending_adds.last().unwrap_or_else(|| {
+        let mut confirmed = entry.reactions.iter();
+        confirmed.any(|reaction| reaction.emoji == emoji && reaction.includes(session.me()))
     });
     let add = add.unwrap_or(!has_reacted);
     change(conv, message, Change::React { emoji, add }, conversations, session);
 }
 
+/// Shows the link to an entry's message, as a note in the timeline.
 pub(crate) fn show_link(id: EntryId, conversations: &mut Conversations, session: &Session) {
     let Some((conv, message, _)) = conversations.target(id) else { return };
     let link = link::format(session.identity(conv, message));
@@ -208,28 +232,30 @@ pub(crate) fn show_link(id: EntryId, conversations: &mut Conversations, session:
     conversations.show_note(conv, EntryKind::Info, text, session);
 }
 
-/// The unanswered changes to a message, oldest first.
+/// The user's unanswered changes to a message: first those that were sent, then those in the
+/// offline queue. Each group is oldest first.
 pub(crate) fn pending_changes(
     conv: ConversationId,
     message: MessageRef,
     session: &Session,
 ) -> impl Iterator<Item = &Change> {
-    let sent = session.pending().filter_map(move |(of, purpose)| match purpose {
-        RequestPurpose::Messages(MessageRequest::Change(changed, change))
-            if *of == conv && *changed == message =>
+    let sent = session.pending().filter_map(move |(request_conv, purpose)| match purpose {
+        RequestPurpose::Messages(MessageRequest::Change(target, change))
+            if *request_conv == conv && *target == message =>
         {
             Some(change)
         }
         _ => None,
     });
 
+    // `session.changes` is the offline queue, or `None` if the front end has none.
     let identity = session.identity(conv, message);
     let queued = session.changes.iter().flat_map(move |queue| queue.of(identity));
     sent.chain(queued)
 }
 
-/// Like [`change_in`], but shows an error if the queue is full. Returns whether the change was
-/// accepted.
+/// Queues or sends a change to a message, and returns `true`. If the offline queue is full, shows
+/// an error and returns `false`.
 pub(crate) fn change(
     conv: ConversationId,
     message: MessageRef,
@@ -251,7 +277,8 @@ pub(crate) fn change(
     true
 }
 
-/// Queues a change if the front end works offline, and otherwise sends it at once.
+/// Queues a change if the front end works offline, and otherwise sends it at once. Unlike
+/// [`change`], this takes the message's full identity, which includes its room, and shows no error.
 pub(crate) fn change_in(
     conv: ConversationId,
     identity: Identity,
@@ -265,7 +292,8 @@ pub(crate) fn change_in(
     }
 }
 
-/// Sends the request that makes a change.
+/// Sends the request that makes a change. `id` is the ID that the queue gave the change, by which
+/// servers recognize a retry. With `None`, the client assigns one.
 pub(crate) fn send_change(
     conv: ConversationId,
     identity: Identity,
@@ -273,8 +301,7 @@ pub(crate) fn send_change(
     id: Option<Mid>,
     session: &mut Session,
 ) {
-    let purpose = MessageRequest::Change(identity.into(), change.clone());
-    let purpose = RequestPurpose::Messages(purpose);
+    let purpose = RequestPurpose::Messages(MessageRequest::Change(identity.into(), change.clone()));
     match change {
         Change::Edit(text) => {
             session.request_with_id(conv, purpose, &EditMessage::new(identity, text), id);
@@ -283,7 +310,7 @@ pub(crate) fn send_change(
             session.request_with_id(conv, purpose, &Vote::new(identity, choices), id)
         }
         Change::Remind { at_ms } => {
-            // A server would refuse a time that has passed while this was queued.
+            // A server would refuse a time that has passed while the change was queued.
             let at_ms = at_ms.map(|at_ms| at_ms.max(session.clock_ms() + REMINDER_LEAD_MS));
             session.request_with_id(conv, purpose, &SetReminder::new(identity, at_ms), id);
         }
@@ -294,7 +321,7 @@ pub(crate) fn send_change(
     }
 }
 
-/// The confirmation of a pin.
+/// The note that is shown once a message has been pinned.
 pub(crate) fn pinned_text() -> String {
     tr!("view-pinned", "Message pinned. /pins lists all pins.")
 }

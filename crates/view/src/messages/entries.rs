@@ -1,4 +1,8 @@
-//! Turns the events that a server sends into entries, unless they are known to be deleted.
+//! Turns the events that a server sends into timeline entries, and leaves out deleted messages.
+//!
+//! A lagging server or a late page can still have a message whose deletion this client has already
+//! seen. So [`Deleted`] remembers the recent deletions, and each event is checked against them.
+//! This module also builds the list of pinned messages, from the page that a server sends for it.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -14,13 +18,14 @@ use crate::messages::Messages;
 use crate::model::{ConversationId, EntryKind};
 use crate::session::Session;
 
-/// How many deleted messages are remembered, and how many erased accounts.
+/// How many deleted messages are remembered. The same limit applies to accounts.
 const DELETED_MAX: usize = 16_384;
 
 /// The messages that are known to be deleted.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Deleted {
     messages: BTreeSet<Identity>,
+    /// The same messages in the order of insertion, so that the oldest can be forgotten.
     order: VecDeque<Identity>,
     /// Accounts whose messages were all deleted.
     accounts: BTreeSet<AccountId>,
@@ -31,6 +36,7 @@ impl Deleted {
         self.messages.contains(message) || self.accounts.contains(&message.account)
     }
 
+    /// Records that a message is deleted.
     pub(crate) fn insert(&mut self, message: Identity) {
         if self.messages.insert(message) {
             self.order.push_back(message);
@@ -42,6 +48,7 @@ impl Deleted {
         }
     }
 
+    /// Records that all messages of an account are deleted.
     pub(crate) fn insert_account(&mut self, account: AccountId) {
         if self.accounts.len() >= DELETED_MAX {
             self.accounts.pop_first();
@@ -51,7 +58,9 @@ impl Deleted {
 }
 
 impl Messages {
-    /// The entry for an event, unless users do not see it or it is known to be deleted.
+    /// Makes the entry for an event. Returns `None` if users don't see such events, or if it is a
+    /// message that is known to be deleted. If the message has a file, `tickets` is told to fetch
+    /// the ticket for downloading it.
     pub(crate) fn entry_of(
         &self,
         conv: ConversationId,
@@ -69,14 +78,18 @@ impl Messages {
             tickets.check();
         }
 
-        let conversation = conversations.get(&conv);
-        if let Some(held) = entry.message().and_then(|message| conversation?.message(message)) {
-            entry.keep_later_edit(held);
+        // A lagging server may send an older text than the copy that is already loaded.
+        if let Some(message) = entry.message()
+            && let Some(conversation) = conversations.get(&conv)
+            && let Some(loaded) = conversation.message(message)
+        {
+            entry.keep_later_edit(loaded);
         }
         Some(entry)
     }
 
-    /// The entries of a page, whose quotes are then looked up.
+    /// Makes the entries for a page of events, each with its key. The refresher will then read the
+    /// messages that they quote, if those are not loaded.
     pub(crate) fn entries_of(
         &mut self,
         conv: ConversationId,
@@ -86,15 +99,18 @@ impl Messages {
         session: &Session,
     ) -> Vec<(Key, RawEntry)> {
         self.refresher.check(conv);
-        lines
-            .iter()
-            .filter_map(|line| {
-                Some((line.key(), self.entry_of(conv, line, tickets, conversations, session)?))
-            })
-            .collect()
+
+        let mut entries = Vec::new();
+        for line in lines {
+            if let Some(entry) = self.entry_of(conv, line, tickets, conversations, session) {
+                entries.push((line.key(), entry));
+            }
+        }
+        entries
     }
 
-    /// Shows the pinned messages in a note that follows their edits and deletions. It replaces the previous one.
+    /// Shows the pinned messages in `lines` as a note, which is a timeline entry that only this
+    /// client has. The note replaces the previous list of pins.
     pub(crate) fn show_pins(
         &mut self,
         conv: ConversationId,
@@ -104,6 +120,9 @@ impl Messages {
         session: &Session,
     ) {
         let entries = self.entries_of(conv, lines, tickets, conversations, session);
+
+        // The note has no text of its own. It is rendered from the copies in `referenced`, so it
+        // follows the messages' edits and deletions.
         let note = entry_text::note(
             conversations.next_entry_id(),
             EntryKind::Info,
@@ -120,8 +139,9 @@ impl Messages {
             }
         }
 
-        if let Some((previous, _)) = conversation.pins_note.replace((note.id, pinned)) {
-            conversation.timeline.remove(previous);
+        let previous = conversation.pins_note.replace((note.id, pinned));
+        if let Some((previous_note_id, _)) = previous {
+            conversation.timeline.remove(previous_note_id);
         }
         conversation.timeline.note(note);
     }

@@ -1,4 +1,9 @@
-//! Opens a thread, and loads its replies.
+//! Opens and closes a conversation's thread, and requests its replies page by page.
+//!
+//! A *thread* is a message, its *root*, with the replies that follow from it. A conversation has at
+//! most one open thread, whose replies are in a [`Timeline`] of their own. The newest page is
+//! loaded first. As on the screen, older replies are *above*. `view/pages.rs` handles the
+//! responses.
 
 use chatty_protocol::features::timeline::read_messages::Selection;
 use chatty_protocol::time::Key;
@@ -14,19 +19,29 @@ use crate::session::Session;
 use crate::tr;
 
 impl Messages {
+    /// Opens the thread that an entry of the active conversation starts or belongs to.
     pub(crate) fn open_thread(
         &mut self,
         id: EntryId,
         conversations: &mut Conversations,
         session: &mut Session,
     ) {
-        let placeholder = conversations.active().and_then(|c| c.entry(id)?.stands_for);
-        let root = placeholder.or_else(|| Some(conversations.reply_to(id)?.1.root));
-        if let Some((conv, root)) = conversations.active_id().zip(root) {
-            self.open_thread_of(conv, root, conversations, session);
-        }
+        let Some(conv) = conversations.active_id() else { return };
+
+        // The entry may be a placeholder, which stands for a root that is deleted or unavailable.
+        let entry = conversations.active().and_then(|conversation| conversation.entry(id));
+        let root = match entry.and_then(|entry| entry.stands_for) {
+            Some(root) => root,
+            None => {
+                // The entry's thread is the one that a reply to it would be in.
+                let Some((_, reply)) = conversations.reply_to(id) else { return };
+                reply.root
+            }
+        };
+        self.open_thread_of(conv, root, conversations, session);
     }
 
+    /// Opens the thread with this root in place of any other, and requests its newest replies.
     pub(crate) fn open_thread_of(
         &mut self,
         conv: ConversationId,
@@ -49,28 +64,38 @@ impl Messages {
             also_sends_to_room: false,
             position: ThreadPosition::default(),
         });
+
+        // The refresher reads the root, if that is not loaded.
         self.refresher.check(conv);
         load_replies(conv, None, conversations, session);
     }
 
     pub(crate) fn close_thread(&mut self, conv: ConversationId, conversations: &mut Conversations) {
-        if conversations.get_mut(&conv).and_then(|c| c.thread.take()).is_some() {
+        let Some(conversation) = conversations.get_mut(&conv) else { return };
+        let closed = conversation.thread.take();
+        if closed.is_some() {
+            // The refresher drops the copies of messages that only the thread needed.
             self.refresher.check(conv);
         }
     }
 }
 
+/// Requests the page before the oldest loaded reply of the active conversation's open thread.
 pub(crate) fn load_older_replies(conversations: &mut Conversations, session: &mut Session) {
     let Some(conv) = conversations.active_id() else { return };
-    let thread = conversations.get_mut(&conv).and_then(|c| c.thread.as_mut());
-    let replies = thread.map(|thread| &mut thread.replies);
-    let Some(replies) =
-        replies.filter(|replies| replies.above() == OlderEntries::Unloaded && !replies.is_cached())
-    else {
-        return;
-    };
+    let Some(thread) = open_thread_mut(conv, conversations) else { return };
+    let replies = &mut thread.replies;
 
-    if replies.newest_first().count() + PAGE as usize > REPLIES_MAX && !session.has_activity() {
+    // Replies from the offline cache only stand in for the newest page, which must arrive first.
+    if replies.above() != OlderEntries::Unloaded || replies.is_cached() {
+        return;
+    }
+
+    // If Activity is on, the newest replies are evicted to make room. Otherwise the thread ends
+    // here, because all its replies are also shown in the conversation.
+    let loaded_count = replies.newest_first().count();
+    let would_exceed_limit = loaded_count + PAGE as usize > REPLIES_MAX;
+    if would_exceed_limit && !session.has_activity() {
         replies.set_above(OlderEntries::Nothing);
         let text = tr!(
             "view-thread-too-long",
@@ -91,10 +116,11 @@ pub(crate) fn jump_to_latest_reply(
     conversations: &mut Conversations,
     session: &mut Session,
 ) {
-    let Some(thread) = conversations.get_mut(&conv).and_then(|c| c.thread.as_mut()) else {
+    let Some(thread) = open_thread_mut(conv, conversations) else {
         return;
     };
 
+    // Stop any automatic scrolling, such as to the first unread reply.
     thread.position.settle();
     if thread.replies.has_unloaded_newer() {
         thread.replies.clear();
@@ -103,17 +129,32 @@ pub(crate) fn jump_to_latest_reply(
     }
 }
 
+/// Requests the page of the open thread's replies that precedes the key `before`, or the newest
+/// page if that is `None`.
 pub(crate) fn load_replies(
     conv: ConversationId,
     before: Option<Key>,
     conversations: &mut Conversations,
     session: &mut Session,
 ) {
-    let Some(thread) = conversations.get_mut(&conv).and_then(|c| c.thread.as_mut()) else {
+    let Some(thread) = open_thread_mut(conv, conversations) else {
         return;
     };
-    thread.is_stale &= before.is_some();
+
+    // A thread is stale if new replies may have been missed. The newest page will have them.
+    if before.is_none() {
+        thread.is_stale = false;
+    }
+
     let root = thread.root;
     let selection = Selection::Thread { root, before, limit: PAGE };
     read_messages(conv, MessageRequest::Replies(root, before), selection, session);
+}
+
+/// The thread that is open in a conversation, if there is one.
+fn open_thread_mut(
+    conv: ConversationId,
+    conversations: &mut Conversations,
+) -> Option<&mut OpenThread> {
+    conversations.get_mut(&conv)?.thread.as_mut()
 }
