@@ -1,11 +1,13 @@
-//! The types that pass between the view and a front end: [`Action`]s in, [`Snapshot`]s and [`Notification`]s out.
+//! The types that pass between the view and a front end. The front end sends [`Action`]s, and gets
+//! [`Snapshot`]s to draw and [`Notification`]s to show.
 //!
-//! All but the ids are `#[non_exhaustive]`, so new fields and variants break no program. Outside this crate, start
-//! from `Default` or a constructor.
+//! Nearly all types except the IDs are `#[non_exhaustive]`, so new fields and variants break no
+//! program. Outside this crate, make a value with `Default` or a constructor.
 //!
-//! The web app exchanges these types as JSON, and `web/src/types.ts` is generated from them. After a change, run
-//! `CHATTY_TYPES=write cargo test -p chatty-page`. Use only what JavaScript can represent: 128-bit ids are strings,
-//! times are unix milliseconds, and a position in a log does not belong here.
+//! The web app exchanges these types as JSON, and `web/src/types.ts` is generated from them. After
+//! a change, update that file with `CHATTY_TYPES=write cargo test -p chatty-page`, which tests
+//! `crates/web-app`. Use only what JavaScript can represent: 128-bit IDs are strings, times are
+//! Unix milliseconds, and a position in a log does not belong here.
 
 mod account;
 mod action;

@@ -1,5 +1,15 @@
-//! The types through which a front end manages the user's account and administers the cluster. It sends an
-//! [`AccountAction`], and shows the results from [`AccountState`].
+//! The types through which a front end manages the user's account and administers the cluster.
+//!
+//! The front end sends an [`AccountAction`], and shows the results from [`AccountState`]. For
+//! example, after `LoadUsers`, the state's `users` are filled in when the server responds. The
+//! `From` implementations convert the protocol's types for display.
+//!
+//! A *guest* is an account with neither a password nor single sign-on. An *external member* sees
+//! only the rooms that they were added to. A *credential* is a room's webhook or a user's API
+//! token. A *listed room* is one in the user's own conversation list.
+//!
+//! The `ts` attributes give a field's type in the web app's generated TypeScript, where IDs and
+//! secrets are strings.
 
 use chatty_protocol::features::account::app_passwords::APP_PASSWORD_PREFIX;
 use chatty_protocol::features::account::devices::{Device, Whose};
@@ -33,6 +43,7 @@ pub enum AccountAction {
         #[cfg_attr(feature = "ts", ts(type = "string"))] Secret,
     ),
     /// Sets a new password with the secret of a reset link, and logs in to that account.
+    // The fields are the link's secret and the new password.
     ResetPassword(
         #[cfg_attr(feature = "ts", ts(type = "string"))] Secret,
         #[cfg_attr(feature = "ts", ts(type = "string"))] Secret,
@@ -66,6 +77,8 @@ pub enum AccountAction {
         messages: bool,
     },
     /// Grants or revokes permission to invite people. [`Role::Founder`] transfers ownership.
+    // The cluster reuses the roles of a room: a `Moderator` can invite people, a `Member` can't,
+    // and the `Founder` is the owner.
     SetClusterRole(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId, Role),
     /// Appoints a moderator for a room that has none.
     AppointModerator(
@@ -99,6 +112,8 @@ pub enum AccountAction {
     /// Loads [`AccountState::restrictions`] for a listed room.
     LoadRestrictions(#[cfg_attr(feature = "ts", ts(type = "string"))] RoomId),
     /// Changes a restriction of a listed room, given as the arguments of `/room`, such as `no key`.
+    // A restriction here is a room's mode, such as its key (a password for joining), its member
+    // limit or a ban mask. `RestrictionKind` lists them all.
     Restrict(#[cfg_attr(feature = "ts", ts(type = "string"))] RoomId, String),
     /// Loads [`AccountState::credentials`]: this room's webhooks, or without a room the user's API tokens. It also
     /// forgets [`AccountState::new_credential`].
@@ -109,6 +124,8 @@ pub enum AccountAction {
         String,
     ),
     /// The same for a webhook with this name that pages this user group.
+    // Like `CreateCredential`. The fields are the room, the webhook's name and the name of the user
+    // group, whose members the webhook alerts.
     CreatePagingWebhook(#[cfg_attr(feature = "ts", ts(type = "string"))] RoomId, String, String),
     /// Revokes this room's webhook, or without a room the API token, with this ID.
     RevokeCredential(
@@ -116,6 +133,7 @@ pub enum AccountAction {
         String,
     ),
     /// Gives this account the identity in the snapshot's `identity_offer`.
+    // The offer is of an imported identity, and comes with a personal invitation.
     ClaimIdentity,
     /// Removes that offer. An unclaimed link stays valid.
     DismissIdentityOffer,
@@ -159,6 +177,7 @@ pub enum AccountAction {
     /// Adds a page to [`AccountState::accounts`].
     LoadMoreAccounts,
     /// Appoints or removes an administrator.
+    // `true` appoints the user, and `false` removes them.
     SetAdministrator(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId, bool),
     /// Unlinks a user from single sign-on. They then need a reset link.
     UnlinkProvider(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId),
@@ -179,8 +198,10 @@ pub enum AccountAction {
     /// Like [`Self::Invite`], but newcomers become external members.
     InviteExternal(#[cfg_attr(feature = "ts", ts(type = "string"))] RoomId, u32),
     /// Makes a user an external member on these terms, or without any a full member.
+    // `None` makes the user a full member.
     SetExternal(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId, Option<ExternalTerms>),
     /// Needs [`Snapshot::email`](super::Snapshot::email).
+    // Manages the user's email address and preferences, or sends invitations by email.
     Email(EmailAction),
 }
 
@@ -208,6 +229,7 @@ pub struct AccountState {
     /// Whether the user owns the cluster.
     pub is_owner: bool,
     /// The latest invitation: one link for programs, and one for each web address.
+    // These are the links of the invitation that the user created last.
     #[cfg_attr(feature = "ts", ts(type = "Array<string>"))]
     pub links: Vec<Secret>,
     /// The secret of `links`.
@@ -218,12 +240,15 @@ pub struct AccountState {
     /// The active invitations that the user can revoke, newest first.
     pub invitations: Vec<InvitationSummary>,
     /// The same as the server sent them.
+    // `invitations` in the protocol's own form.
     #[serde(skip)]
     pub(crate) listed: Vec<InvitationInfo>,
     /// See [`Snapshot::chat`](super::Snapshot::chat).
+    // The chat's name, and what the user may do in it.
     #[serde(skip)]
     pub(crate) chat: ChatSummary,
     /// See [`Snapshot::problems`](super::Snapshot::problems).
+    // The problems that the servers report about themselves.
     #[serde(skip)]
     pub(crate) problems: Vec<super::ServerProblem>,
     /// The cluster's users, sorted by account.
@@ -251,6 +276,7 @@ pub struct AccountState {
     /// What the latest [`AccountAction::ChangeSetting`] would erase, if it must be confirmed first.
     pub setting_warning: Option<String>,
     /// See [`Snapshot::email`](super::Snapshot::email).
+    // The user's email address and preferences.
     #[serde(skip)]
     pub(crate) email: Option<EmailState>,
     /// The confirmed addresses of the users in `accounts`.
@@ -275,6 +301,7 @@ pub enum RequestStatus {
     /// Waiting for the response.
     Pending,
     /// Waiting for a server to check a name and password.
+    // Only Rust code can tell this from `Pending`. The web app gets both as `pending`.
     #[serde(rename = "pending")]
     #[cfg_attr(feature = "ts", ts(skip))]
     LoggingIn,
@@ -380,6 +407,7 @@ impl From<Device> for DeviceSummary {
     }
 }
 
+/// Converts when a user was last seen to a [`Presence`]. An unknown time becomes 0.
 pub(super) const fn presence_of(seen: Seen) -> Presence {
     match seen {
         Seen::Now => Presence::Online,
@@ -388,6 +416,7 @@ pub(super) const fn presence_of(seen: Seen) -> Presence {
     }
 }
 
+// A `Resident` is a user in the census, the server's plain list of all users or rooms.
 impl From<Resident> for UserSummary {
     fn from(Resident { account, nick, kind, seen, rooms, rank, suspended }: Resident) -> Self {
         let presence = presence_of(seen);
@@ -396,13 +425,15 @@ impl From<Resident> for UserSummary {
     }
 }
 
+// A `Place` is a room in the census.
 impl From<Place> for RoomSummary {
     fn from(Place { room, name, members, ops }: Place) -> Self {
         Self { id: room, name, members, moderators: ops }
     }
 }
 
-/// How far the user has got in the dialogue of `/password`.
+/// How far the user has got in the dialogue of `/password`, which asks for the current password and
+/// then twice for the new one.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub(crate) enum PasswordChange {
     /// No password has been entered yet.
@@ -410,6 +441,6 @@ pub(crate) enum PasswordChange {
     Nothing,
     /// The current password has been entered.
     Old(Secret),
-    /// The new one has been entered too, and must be repeated because it is masked.
+    /// The new password has been entered too. The user must repeat it, because it is masked.
     New { old: Secret, new: Secret },
 }

@@ -1,4 +1,17 @@
-//! What a front end sends to the view.
+//! What a front end sends to the view: the user's [`Action`]s, the [`Viewport`] that it wants to
+//! draw, and its [`Visibility`].
+//!
+//! The actions use these terms:
+//!
+//! - The *active* conversation is the one that the user has selected. An *entry* is one row of its
+//!   timeline, such as a message, a join or an error.
+//! - The *composer* is the text field, and the *draft* is the text in it. The view keeps a draft
+//!   for each conversation. The composer's *mode* says whether the draft is an edit or a reply.
+//! - A *thread* is a message, its *root*, with the replies to it. A front end may give the open
+//!   thread a *second composer*.
+//! - A *push* is a Web Push notification to a browser. To *page* someone is to alert them urgently.
+//!
+//! The `ts` attributes give a field's type in the web app's generated TypeScript.
 
 use chatty_protocol::types::secret::Secret;
 use serde::Deserialize;
@@ -38,6 +51,7 @@ pub enum Action {
     /// Unmutes a conversation.
     Unmute(ConversationId),
     /// Says whether something covers the active conversation's timeline, whose messages then notify the user.
+    // `true` means that the user can't see the timeline, so its messages notify like any others.
     SetCovered(bool),
     /// Loads [`PushState::key`](super::PushState::key) as soon as a server responds.
     LoadPushKey,
@@ -53,12 +67,14 @@ pub enum Action {
     /// Stops pushes to this endpoint.
     UnsubscribePush(#[cfg_attr(feature = "ts", ts(type = "string"))] Secret),
     /// Reports the lowest entry that has been on screen.
+    // That entry and all entries above it then count as read.
     MarkRead(EntryId),
     /// Fetches a page of older entries.
     LoadOlder,
     /// Fetches older entries until the first unread one is loaded.
     LoadFirstUnread,
     /// Sends a rejected or unconfirmed message again.
+    // A message is unconfirmed if it has failed, but a server may still have accepted it.
     Retry(EntryId),
     /// Removes a rejected or unconfirmed message, or the output of a command.
     Dismiss(EntryId),
@@ -99,6 +115,7 @@ pub enum Action {
     /// [`ActiveConversation::focus`](super::ActiveConversation::focus) once it is loaded. Takes a
     /// [`TimelineEntry::link`](super::TimelineEntry::link), or a URL with one as its fragment. It may be sent before
     /// a server has responded. A failure appears as an error entry.
+    // The string is the link. The focus is the entry that the front end should scroll to.
     OpenMessage(String),
     /// Shows the link to a message as an info entry, for a front end without a clipboard.
     ShowLink(EntryId),
@@ -119,6 +136,7 @@ pub enum Action {
     CheckUpload(u64),
     /// Sends a file's message and adds it to [`Snapshot::uploads`](super::Snapshot::uploads), or else shows an error.
     /// The draft is unchanged. If a loaded message of the user has the same file unfinished, that one is resumed.
+    // In that case no new message is sent: the interrupted upload continues instead.
     SendFile(FileMessage),
     /// Lists an upload of an earlier session again, given its [`Upload::link`](super::Upload::link). Send it once
     /// connected. It does nothing for another account's message.
@@ -137,6 +155,8 @@ pub enum Action {
     /// second composer: [`Self::SetDraft`], [`Self::Submit`], [`Self::StartReply`] or [`Self::CancelComposerMode`].
     InThread(Box<Action>),
     /// Concerns Activity, unread state, following, urgent messages or notifications.
+    // Activity is the panel that lists what needs the user's attention, such as mentions. Following
+    // refers to threads.
     Attention(AttentionAction),
     /// Concerns profiles, the directory or custom emoji.
     People(PeopleAction),
@@ -184,8 +204,8 @@ impl Viewport {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Visibility {
-    /// It is on screen.
+    /// The front end is on screen.
     Visible,
-    /// It is not: nothing is marked as read, and mentions cause notifications.
+    /// The front end is not on screen. Nothing is marked as read, and mentions cause notifications.
     Hidden,
 }

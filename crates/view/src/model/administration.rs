@@ -1,4 +1,13 @@
-//! The lists that only the owner and administrators can load.
+//! The two lists that only the owner and administrators can load: the chat's accounts, and the
+//! audit log of administrative actions.
+//!
+//! Both are loaded page by page through an [`AccountAction`](super::AccountAction), and appear in
+//! [`AccountState`](super::AccountState). The conversions at the end turn the protocol's types into
+//! these.
+//!
+//! A *provider* is the identity provider for single sign-on. An *external member* sees only the
+//! rooms that they were added to. A *server operator* acts through a server's command line, and not
+//! through an account.
 
 use chatty_protocol::features::admin::account_list::{self, AccountInfo, LoginMethod};
 use chatty_protocol::features::admin::audit::{AuditCategory, AuditEntry};
@@ -44,6 +53,7 @@ pub struct AccountList {
 #[non_exhaustive]
 pub enum ChatRole {
     /// None.
+    // An ordinary user, who has none of the other roles.
     #[default]
     Member,
     /// They can invite people.
@@ -113,6 +123,7 @@ pub struct AuditItem {
     /// Who did it, unless that was a server operator.
     pub actor: Option<Author>,
     /// The code of its category, if that is known.
+    // The code is the name by which `AccountAction::LoadAudit` filters the entries.
     pub category: Option<String>,
     /// Who did what to whom, in the user's language.
     pub text: String,
@@ -123,15 +134,21 @@ pub struct AuditItem {
 }
 
 impl AuditItem {
+    /// Converts an entry from a server for display. `me` is the user's own account.
     pub(crate) fn new(entry: AuditEntry, me: AccountId) -> Self {
+        let text = translate(&entry.to_text());
+        let category = entry.category().map(AuditCategory::code).map(String::from);
+        let actor = entry.actor.map(|user| {
+            let is_me = user.account == me;
+            Author::new(user.account, &user.nick, is_me)
+        });
+
         Self {
-            text: translate(&entry.to_text()),
-            category: entry.category().map(AuditCategory::code).map(String::from),
+            text,
+            category,
             id: entry.id,
             at_ms: entry.at_ms,
-            actor: entry
-                .actor
-                .map(|user| Author::new(user.account, &user.nick, user.account == me)),
+            actor,
             detail: entry.detail,
             until_ms: entry.until_ms,
         }
@@ -167,11 +184,14 @@ impl From<AccountInfo> for ManagedUser {
             is_login_expired: info.is_login_expired,
             has_second_factor: info.has_second_factor,
             is_suspended: info.suspension.is_some(),
+            // The server sends these terms separately, and the caller adds them.
             external: None,
         }
     }
 }
 
+// A server that is too old to search accounts only sends a plain list of users, with fewer details.
+// Its roles are those of a room, applied to the whole chat.
 impl From<&UserSummary> for ManagedUser {
     fn from(user: &UserSummary) -> Self {
         Self {
