@@ -1,4 +1,14 @@
-//! Commands for moderating a room or creating a private one, and the requests that they send.
+//! Parses and executes the commands that moderate a room, such as `/ban`, `/quiet` and `/room`, and
+//! the command that creates a group.
+//!
+//! The command grammar calls `parse_command`, and the view passes the result to `run_moderation`,
+//! which sends the request. A request with the purpose `Done(text)` shows that text once it has
+//! succeeded. With the purpose `Nothing`, only a failure is shown.
+//!
+//! `/room` changes two kinds of things. A room's *rules* are its three basic settings: who can
+//! join, whether the directory lists it, and who can post. Its *restrictions* are IRC's further
+//! channel modes, such as a key, which the `restrictions` module handles. This module also shows
+//! the rules when a server reports that they have changed.
 
 use chatty_protocol::features::account::settings::Switch;
 use chatty_protocol::features::moderation::ban::{Ban, BanAction};
@@ -24,16 +34,20 @@ use crate::rooms::adding::add;
 use crate::session::Session;
 use crate::tr;
 
-/// A command about the active room, except for [`ModerationCommand::Group`].
+/// The duration that makes a ban permanent.
+const PERMANENT_BAN_MS: u64 = 0;
+
+/// A command that moderates the active room, or that creates a group. Users are given by nickname.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ModerationCommand {
-    /// Ban a user for this many milliseconds (0 means permanently), with a reason.
+    /// Ban a user. The fields are the nickname, the duration in milliseconds (0 means permanently)
+    /// and the reason.
     Ban(String, u64, String),
     /// Lift a user's ban.
     Unban(String),
-    /// Make a user read-only, or lift that.
+    /// Make a user read-only (`On`), or let them post again (`Off`).
     Quiet(String, Switch),
-    /// Admit a user.
+    /// Add a user to the room.
     Admit(String),
     /// Make a user the founder.
     Transfer(String),
@@ -41,17 +55,19 @@ pub enum ModerationCommand {
     Room(Option<RoomSetting>),
     /// Change one of the room's restrictions.
     Restrict(RoomMode),
-    /// Archive or unarchive the room.
+    /// Archive (`true`) or unarchive (`false`) the room.
     Archive(bool),
-    /// Open a group conversation with these users. With only one user, or on a server that has no
-    /// group conversations, create a private room instead.
+    /// Open a group conversation with these users: direct messages between three or more people.
+    /// With only one other user, or on a server that has no group conversations, create a private
+    /// room instead.
     Group(Vec<String>),
     /// Create a private room with these users.
     PrivateGroup(Vec<String>),
 }
 
 impl ModerationCommand {
-    /// The command that creates a group with at least one other user.
+    /// Builds a [`Self::Group`]. Returns an error message if there is no nickname, or an invalid
+    /// one.
     pub(crate) fn group(nicks: &[impl AsRef<str>]) -> Result<Self, String> {
         if nicks.is_empty() {
             return Err(incomplete("group"));
@@ -66,22 +82,24 @@ impl ModerationCommand {
 pub enum RoomSetting {
     /// Who can join.
     Join(Door),
-    /// Who sees it in the directory.
+    /// Whether the room directory lists the room.
     Listing(Listing),
     /// Who can post.
     Writers(Writers),
 }
 
-/// Parses a command of this group with its arguments, or returns an error message.
-pub(crate) fn parse_command(command: &str, rest: &str) -> Result<ModerationCommand, String> {
-    let (first, more) = split(rest);
-    let nick = || required_nick(command, first);
+/// Parses one of this module's commands, or returns an error message. `command` is its name without
+/// the slash.
+pub(crate) fn parse_command(command: &str, arguments: &str) -> Result<ModerationCommand, String> {
+    let (first_word, after_nick) = split(arguments);
+    let nick = || required_nick(command, first_word);
     Ok(match command {
         "ban" => {
-            let (time, reason) = split(more);
-            match parse_duration_ms(time) {
+            // The duration is optional. A word that is no duration starts the reason.
+            let (duration, reason) = split(after_nick);
+            match parse_duration_ms(duration) {
                 Some(for_ms) => ModerationCommand::Ban(nick()?, for_ms, reason.to_owned()),
-                None => ModerationCommand::Ban(nick()?, 0, more.to_owned()),
+                None => ModerationCommand::Ban(nick()?, PERMANENT_BAN_MS, after_nick.to_owned()),
             }
         }
         "unban" => ModerationCommand::Unban(nick()?),
@@ -89,21 +107,33 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<ModerationComma
         "unquiet" => ModerationCommand::Quiet(nick()?, Switch::Off),
         "invite" => ModerationCommand::Admit(nick()?),
         "transfer" => ModerationCommand::Transfer(nick()?),
-        "group" => ModerationCommand::group(&rest.split_whitespace().collect::<Vec<&str>>())?,
+        "group" => ModerationCommand::group(&arguments.split_whitespace().collect::<Vec<&str>>())?,
         "close-room" => ModerationCommand::Room(Some(RoomSetting::Join(Door::Invited))),
-        // The remaining cases are the arguments of `/room`.
-        _ if rest.eq_ignore_ascii_case("archive") => ModerationCommand::Archive(true),
-        _ if rest.eq_ignore_ascii_case("unarchive") => ModerationCommand::Archive(false),
-        _ => match restrictions::parse(rest)? {
-            Some(mode) => ModerationCommand::Restrict(mode),
-            None => ModerationCommand::Room(parse_setting(rest)),
-        },
+        // The only other command is `/room`.
+        _ => parse_room_arguments(arguments)?,
     })
 }
 
-/// Parses a room setting, given by its name or as an IRC mode.
+/// Parses the arguments of `/room`. If they are empty or unknown, the command shows the settings.
+fn parse_room_arguments(arguments: &str) -> Result<ModerationCommand, String> {
+    if arguments.eq_ignore_ascii_case("archive") {
+        return Ok(ModerationCommand::Archive(true));
+    }
+    if arguments.eq_ignore_ascii_case("unarchive") {
+        return Ok(ModerationCommand::Archive(false));
+    }
+
+    Ok(match restrictions::parse(arguments)? {
+        Some(mode) => ModerationCommand::Restrict(mode),
+        None => ModerationCommand::Room(parse_setting(arguments)),
+    })
+}
+
+/// Parses a room setting, given by its name or as an IRC mode such as `+i`. Returns `None` if the
+/// input is no setting.
 pub(crate) fn parse_setting(input: &str) -> Option<RoomSetting> {
     let input = input.to_lowercase();
+    // The word `writers` is optional: `/room writers ops` is the same as `/room ops`.
     let input = input.strip_prefix("writers ").unwrap_or(&input);
     let is_irc_mode = input.starts_with(['+', '-']);
     let name = if is_irc_mode { split(input).0 } else { input.trim() };
@@ -123,19 +153,19 @@ pub(crate) fn parse_setting(input: &str) -> Option<RoomSetting> {
 
 /// Parses `30m`, `2h`, `7d` or `2w` into milliseconds. Returns `None` for anything else.
 pub fn parse_duration_ms(text: &str) -> Option<u64> {
-    let (at, unit) = text.char_indices().next_back()?;
-    let minutes: u64 = match unit {
+    let (unit_start, unit) = text.char_indices().next_back()?;
+    let minutes_per_unit: u64 = match unit {
         'm' => 1,
         'h' => 60,
         'd' => 24 * 60,
         'w' => 7 * 24 * 60,
         _ => return None,
     };
-    let count: u64 = text[..at].parse().ok()?;
-    (count > 0).then(|| count.saturating_mul(minutes * 60_000))
+    let count: u64 = text[..unit_start].parse().ok()?;
+    (count > 0).then(|| count.saturating_mul(minutes_per_unit * 60_000))
 }
 
-/// Describes a room's settings.
+/// Describes a room's rules in one sentence.
 fn describe_rules(name: &str, rules: RoomRules) -> String {
     let join_policy = match rules.door {
         Door::Open => tr!("view-rule-public", "public"),
@@ -162,7 +192,7 @@ fn describe_rules(name: &str, rules: RoomRules) -> String {
     )
 }
 
-/// Executes a command in the active conversation.
+/// Executes a command in the active conversation, where its result also appears.
 pub(crate) fn run_moderation(
     active: ConversationId,
     command: ModerationCommand,
@@ -172,8 +202,8 @@ pub(crate) fn run_moderation(
 ) {
     let room = match (active, &command) {
         (ConversationId::Room(room), _) => room,
-        // Creating a group needs no room.
-        (ConversationId::Person(_), ModerationCommand::Group(_)) => Default::default(),
+        // Creating a group needs no room, so this ID is never used.
+        (ConversationId::Person(_), ModerationCommand::Group(_)) => RoomId::default(),
         (ConversationId::Person(_), _) => return conversations.show_needs_room(active, session),
     };
 
@@ -226,30 +256,43 @@ pub(crate) fn run_moderation(
         }
         ModerationCommand::Room(None) => {
             show_rules(active, conversations, session);
+            // The restrictions are shown when the response arrives.
             restrictions::load(room, RequestPurpose::Restrictions, conversations, session);
         }
         ModerationCommand::Restrict(mode) => {
             let change = restrictions::change(room, mode, conversations);
             session.request_feature(active, RequestPurpose::Restricted, &change);
         }
-        ModerationCommand::Group(people)
-            if people.len() > 1
-                && session.server_minor().is_none_or(|minor| minor >= CONVERSATIONS_SINCE) =>
-        {
-            let request =
-                OpenGroupConversation::new(people.into_iter().map(UserRef::Nick).collect());
+        ModerationCommand::Group(nicks) if nicks.len() > 1 && has_group_conversations(session) => {
+            let people = nicks.into_iter().map(UserRef::Nick).collect();
+            let request = OpenGroupConversation::new(people);
             session.request_feature(active, RequestPurpose::Group, &request);
-            composer.type_ahead(tr!("view-the-new-room", "the new room"), conversations, session);
+            hold_input_for_new_room(composer, conversations, session);
         }
-        ModerationCommand::Group(people) | ModerationCommand::PrivateGroup(people) => {
-            let people = people.into_iter().map(UserRef::Nick).collect();
+        ModerationCommand::Group(nicks) | ModerationCommand::PrivateGroup(nicks) => {
+            let people = nicks.into_iter().map(UserRef::Nick).collect();
             let request = CreateGroup { name: None, people };
             session.request_feature(active, RequestPurpose::Group, &request);
-            composer.type_ahead(tr!("view-the-new-room", "the new room"), conversations, session);
+            hold_input_for_new_room(composer, conversations, session);
         }
     }
 }
 
+/// Whether the current server supports group conversations. Without a server, that is assumed.
+fn has_group_conversations(session: &Session) -> bool {
+    session.server_minor().is_none_or(|minor| minor >= CONVERSATIONS_SINCE)
+}
+
+/// Holds what the user types next for the room that the latest request creates.
+fn hold_input_for_new_room(
+    composer: &mut Composer,
+    conversations: &mut Conversations,
+    session: &Session,
+) {
+    composer.type_ahead(tr!("view-the-new-room", "the new room"), conversations, session);
+}
+
+/// Sends the request that changes one of a room's rules.
 fn change_setting(
     active: ConversationId,
     room: RoomId,
@@ -259,10 +302,10 @@ fn change_setting(
 ) {
     // Success usually needs no note, because everyone in the room receives the new settings.
     let mut purpose = RequestPurpose::Nothing;
-    let mut set = SetRoom { room, door: None, listing: None, writers: None };
+    let mut request = SetRoom { room, door: None, listing: None, writers: None };
     match setting {
         RoomSetting::Join(join_policy) => {
-            set.door = Some(join_policy);
+            request.door = Some(join_policy);
             if join_policy == Door::Open && !conversations.is_public(active) {
                 purpose = RequestPurpose::Done(tr!(
                     "view-room-now-public",
@@ -270,40 +313,45 @@ fn change_setting(
                 ));
             }
         }
-        RoomSetting::Listing(listing) => set.listing = Some(listing),
-        RoomSetting::Writers(writers) => set.writers = Some(writers),
+        RoomSetting::Listing(listing) => request.listing = Some(listing),
+        RoomSetting::Writers(writers) => request.writers = Some(writers),
     }
-    session.request_feature(active, purpose, &set);
+    session.request_feature(active, purpose, &request);
 }
 
+/// Shows a room's rules in its timeline, and how to change them.
 fn show_rules(conv: ConversationId, conversations: &mut Conversations, session: &Session) {
     let Some(conversation) = conversations.get(&conv) else { return };
     let text = describe_rules(&conversation.name, conversation.rules.unwrap_or_default());
-    let how = tr!(
+    let hint = tr!(
         "view-room-rules-hint",
         "To change it: /room public, private, listed, hidden, all, members, registered or moderated"
     );
-    conversations.show_note(conv, EntryKind::Info, format!("{text}. {how}"), session);
+    conversations.show_note(conv, EntryKind::Info, format!("{text}. {hint}"), session);
 }
 
-/// Handles an update of a room's settings.
+/// Handles a server's update of a room's name and rules. A server sends it to the users who have
+/// the room open, and to a user who has just been invited.
 pub(crate) fn on_room_details(
     details: RoomDetails,
     conversations: &mut Conversations,
     session: &Session,
 ) {
-    let RoomDetails { room, name, rules, to_you } = details;
-    match to_you {
+    let RoomDetails { room, name, rules, to_you: relation } = details;
+    match relation {
         RoomRelation::Joinable { by } => {
             let text = tr!("view-invited", "{by} invited you to {name}: /join {name}", by, name);
             conversations.show_in_active(EntryKind::Info, text, session);
         }
+        // The user has the room open.
         RoomRelation::Open => {
             let conv = ConversationId::Room(room);
             conversations.on_room_renamed(conv, &name, session);
             let Some(conversation) = conversations.get_mut(&conv) else { return };
-            let before = conversation.rules.replace(rules);
-            if before.is_some_and(|before| before != rules) {
+
+            // The first report of the rules is no change, so it gets no note.
+            let previous_rules = conversation.rules.replace(rules);
+            if previous_rules.is_some_and(|previous| previous != rules) {
                 let text = describe_rules(&name, rules);
                 conversations.show_note(conv, EntryKind::Info, text, session);
             }
@@ -331,13 +379,13 @@ mod tests {
 
     #[test]
     fn room_settings_accept_irc_modes() {
-        for (ours, theirs, rule) in [
+        for (name, irc_mode, rule) in [
             ("invited", "+i", RoomSetting::Join(Door::Invited)),
             ("Hidden", "+s", RoomSetting::Listing(Listing::Hidden)),
             ("writers ops", "+m", RoomSetting::Writers(Writers::Ops)),
         ] {
             assert_eq!(
-                [ours, theirs].map(|input| parse_command("room", input)),
+                [name, irc_mode].map(|input| parse_command("room", input)),
                 [Ok(ModerationCommand::Room(Some(rule))), Ok(ModerationCommand::Room(Some(rule)))]
             );
         }

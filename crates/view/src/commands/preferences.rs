@@ -1,5 +1,13 @@
-//! Notification settings, shared by all of a user's devices: muted conversations, rooms in which every
-//! message notifies, ignored users and highlight words.
+//! The commands that show and change a user's notification settings: muted conversations, rooms in
+//! which every message notifies, ignored users and highlight words. The interface calls an ignored
+//! user "blocked".
+//!
+//! The servers store these settings, so all of a user's devices share them. A command therefore
+//! only sends a request, and its confirmation appears as a note once that has succeeded.
+//! [`Preferences`] holds the settings as the servers last sent them.
+//!
+//! The settings name ignored users only by account ID. To list them, this module looks up their
+//! nicknames one request at a time, and passes the progress along in an [`IgnoreListLookup`].
 
 use chatty_protocol::features::account::push::SetNotifyAll;
 use chatty_protocol::features::account::settings::{ChangeSetting, Setting, Switch};
@@ -19,6 +27,8 @@ use crate::tr;
 const NAMED_MAX: usize = 50;
 
 impl Preferences {
+    /// Mutes (`On`) or unmutes (`Off`) a conversation. The confirmation also names the other muted
+    /// conversations.
     pub(crate) fn mute(
         &self,
         conv: ConversationId,
@@ -26,7 +36,8 @@ impl Preferences {
         conversations: &mut Conversations,
         session: &mut Session,
     ) {
-        let Some(name) = conversations.get(&conv).map(|c| c.name.clone()) else {
+        let Some(name) = conversations.get(&conv).map(|conversation| conversation.name.clone())
+        else {
             return conversations.show_in_active(EntryKind::Error, unlisted(), session);
         };
         let text = match (switch, conv) {
@@ -46,11 +57,13 @@ impl Preferences {
             }
             (Switch::Off, _) => tr!("view-unmuted", "Unmuted {name}.", name),
         };
-        let others = conversations.iter().filter(|(other, _)| **other != conv);
-        let muted = others.filter(|(other, _)| self.is_muted(**other, session));
-        let muted: Vec<&str> = muted.map(|(_, c)| c.name.as_str()).collect();
 
-        let text = match muted.as_slice() {
+        let other_muted: Vec<&str> = conversations
+            .iter()
+            .filter(|(other, _)| **other != conv && self.is_muted(**other, session))
+            .map(|(_, conversation)| conversation.name.as_str())
+            .collect();
+        let text = match other_muted.as_slice() {
             [] => text,
             muted if switch == Switch::On => tr!(
                 "view-also-muted",
@@ -65,15 +78,21 @@ impl Preferences {
                 names = muted.join(", ")
             ),
         };
+
         let shown_in = conversations.active_id().unwrap_or(conv);
-        set(shown_in, Setting::Muted(room_of(conv, session.me())), switch, text, session);
+        let setting = Setting::Muted(room_of(conv, session.me()));
+        change_setting(shown_in, setting, switch, text, session);
     }
 
-    /// Sets whether all messages in a room notify the user, and unmutes it. Without a level, shows the current one.
+    /// Sets which messages of a room notify the user, and unmutes the room.
+    ///
+    /// `notify_all` is `Some(true)` for all messages, and `Some(false)` for only mentions and
+    /// highlight words. With `None`, nothing changes and the current level is shown. Returns an
+    /// error message if `conv` is not a listed room.
     pub(crate) fn set_notification_level(
         &self,
         conv: ConversationId,
-        all: Option<bool>,
+        notify_all: Option<bool>,
         conversations: &mut Conversations,
         session: &mut Session,
     ) -> Result<(), String> {
@@ -84,54 +103,55 @@ impl Preferences {
                 "Every direct message notifies you, unless you /mute the conversation."
             ));
         };
-        let text = match all {
-            None if self.is_muted(conv, session) => tr!(
+
+        // The text describes the new level, or the current one if there is no new one.
+        let text = if notify_all.is_none() && self.is_muted(conv, session) {
+            tr!(
                 "view-notified-muted",
                 "In {name}, you are notified of mentions of your name, because it is muted.",
                 name
-            ),
-            _ if all.unwrap_or(self.notifies_all(conv, session)) => {
-                tr!("view-notified-all", "In {name}, you are notified of all messages.", name)
-            }
-            _ => tr!(
+            )
+        } else if notify_all.unwrap_or(self.notifies_all(conv, session)) {
+            tr!("view-notified-all", "In {name}, you are notified of all messages.", name)
+        } else {
+            tr!(
                 "view-notified-mentions",
                 "In {name}, you are notified of mentions and highlight words.",
                 name
-            ),
+            )
         };
 
         let shown_in = conversations.active_id().unwrap_or(conv);
-        let Some(all) = all else {
+        let Some(notify_all) = notify_all else {
             conversations.show_note(shown_in, EntryKind::Info, text, session);
             return Ok(());
         };
+
         if self.is_muted(conv, session) {
             let unmute = ChangeSetting { what: Setting::Muted(room), to: Switch::Off };
             session.request_feature(shown_in, RequestPurpose::Nothing, &unmute);
         }
-        let request = SetNotifyAll::new(room, if all { Switch::On } else { Switch::Off });
+        let request = SetNotifyAll::new(room, if notify_all { Switch::On } else { Switch::Off });
         session.request_feature(shown_in, RequestPurpose::Done(text), &request);
         Ok(())
     }
 
-    /// Lists the ignored users. Only a server knows their current names.
+    /// Starts to look up the ignored users' nicknames, and lists them in `conv` when that is done.
     pub(crate) fn show_ignored(
         &self,
         conv: ConversationId,
         conversations: &mut Conversations,
         session: &mut Session,
     ) {
-        let mut left: Vec<AccountId> = self.ignored().collect();
-        let more = left.len().saturating_sub(NAMED_MAX);
-        left.truncate(NAMED_MAX);
-        resolve_next_ignored(
-            conv,
-            IgnoreListLookup { left, names: Vec::new(), more },
-            conversations,
-            session,
-        );
+        let mut accounts: Vec<AccountId> = self.ignored().collect();
+        let omitted = accounts.len().saturating_sub(NAMED_MAX);
+        accounts.truncate(NAMED_MAX);
+
+        let lookup = IgnoreListLookup { left: accounts, names: Vec::new(), more: omitted };
+        resolve_next_ignored(conv, lookup, conversations, session);
     }
 
+    /// Lists the user's highlight words in a note in `conv`.
     pub(crate) fn show_highlights(
         &self,
         conv: ConversationId,
@@ -152,6 +172,7 @@ impl Preferences {
     }
 }
 
+/// Ignores a user (`On`), or stops ignoring them (`Off`). The confirmation appears in `conv`.
 pub(crate) fn ignore(
     conv: ConversationId,
     person: &Participant,
@@ -168,25 +189,25 @@ pub(crate) fn ignore(
         }
         Switch::Off => tr!("view-user-unblocked", "Unblocked {nick}.", nick = person.nick),
     };
-    set(conv, Setting::Ignored(person.account), switch, text, session);
+    change_setting(conv, Setting::Ignored(person.account), switch, text, session);
 }
 
-/// Requests the next name, or shows the finished list.
+/// Requests the nickname of the next ignored user, or shows the list if no user is left to look up.
 fn resolve_next_ignored(
     conv: ConversationId,
-    ignored: IgnoreListLookup,
+    lookup: IgnoreListLookup,
     conversations: &mut Conversations,
     session: &mut Session,
 ) {
-    if let Some(account) = ignored.left.last() {
+    if let Some(account) = lookup.left.last() {
         let request = FindAuthors::one(&account.to_string());
-        return session.request_feature(conv, RequestPurpose::Ignored(ignored), &request);
+        return session.request_feature(conv, RequestPurpose::Ignored(lookup), &request);
     }
 
-    let IgnoreListLookup { mut names, more, .. } = ignored;
+    let IgnoreListLookup { mut names, more: omitted, .. } = lookup;
     names.sort_by_cached_key(|name| name.to_lowercase());
-    if more > 0 {
-        names.push(tr!("view-list-more", "and {count} more", count = more));
+    if omitted > 0 {
+        names.push(tr!("view-list-more", "and {count} more", count = omitted));
     }
 
     let text = match names.as_slice() {
@@ -205,20 +226,21 @@ fn resolve_next_ignored(
     conversations.show_note(conv, EntryKind::Info, text, session);
 }
 
-/// Handles the next name. If the server knows none, the account ID is shown, which can also be
-/// typed.
+/// Handles the response to the lookup of one ignored user, and goes on with the next. If `person`
+/// is `None`, the list shows the account ID, which commands accept in place of a nickname.
 pub(crate) fn on_ignored(
     conv: ConversationId,
-    mut ignored: IgnoreListLookup,
+    mut lookup: IgnoreListLookup,
     person: Option<Participant>,
     conversations: &mut Conversations,
     session: &mut Session,
 ) {
-    let Some(account) = ignored.left.pop() else { return };
-    ignored.names.push(person.map_or_else(|| account.to_string(), |person| person.nick));
-    resolve_next_ignored(conv, ignored, conversations, session);
+    let Some(account) = lookup.left.pop() else { return };
+    lookup.names.push(person.map_or_else(|| account.to_string(), |person| person.nick));
+    resolve_next_ignored(conv, lookup, conversations, session);
 }
 
+/// Adds (`On`) or removes (`Off`) a highlight word. The confirmation appears in `conv`.
 pub(crate) fn highlight(conv: ConversationId, word: String, switch: Switch, session: &mut Session) {
     let text = match switch {
         Switch::On => {
@@ -226,9 +248,17 @@ pub(crate) fn highlight(conv: ConversationId, word: String, switch: Switch, sess
         }
         Switch::Off => tr!("view-highlight-removed", "{word:?} no longer notifies you.", word),
     };
-    set(conv, Setting::Word(word), switch, text, session);
+    change_setting(conv, Setting::Word(word), switch, text, session);
 }
 
-fn set(conv: ConversationId, what: Setting, to: Switch, text: String, session: &mut Session) {
-    session.request_feature(conv, RequestPurpose::Done(text), &ChangeSetting { what, to });
+/// Requests that a setting be switched on or off. On success, `confirmation` appears in `shown_in`.
+fn change_setting(
+    shown_in: ConversationId,
+    setting: Setting,
+    switch: Switch,
+    confirmation: String,
+    session: &mut Session,
+) {
+    let request = ChangeSetting { what: setting, to: switch };
+    session.request_feature(shown_in, RequestPurpose::Done(confirmation), &request);
 }

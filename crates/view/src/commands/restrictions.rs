@@ -1,5 +1,12 @@
-//! Shows and changes a room's [restrictions](crate::model::RoomRestrictions), which are IRC's
-//! channel modes such as a key, a member limit or a ban mask. Also joins a room with a key.
+//! Shows and changes a room's [restrictions](crate::model::RoomRestrictions), and joins a room that
+//! needs a key.
+//!
+//! Here, a *restriction* is one of IRC's channel modes, such as a key (the room's password), a
+//! member limit or a ban mask (a pattern that matches the users to ban). The protocol calls it a
+//! [`RoomMode`]. Both the `/room` command and the front ends' dialogs use this module.
+//!
+//! Showing the restrictions takes two steps. [`load`] requests them, and the response is stored in
+//! the [`Account`]. [`show`] then lists them in the timeline.
 
 use chatty_protocol::features::room::modes::{GetRoomModes, MaskList, RoomMode, SetRoomMode};
 use chatty_protocol::features::room::naming::FindRoom;
@@ -16,13 +23,19 @@ use crate::tr;
 
 const USAGE: &str = "/room [no] key KEY, limit NUMBER, topic-lock, voice NICK, ban-mask MASK, except-mask MASK or invite-mask MASK";
 
-/// Parses arguments of `/room` such as `key hunter2`, `no voice bob` or `+l 10`. Returns `None` if
-/// they are about something else.
+/// Parses arguments of `/room` such as `key hunter2`, `no voice bob` or `+l 10`. A leading `no` or
+/// `-` removes the restriction.
+///
+/// Returns `Ok(None)` if the arguments name no restriction, and an error message if the value is
+/// missing or invalid.
 pub(crate) fn parse(arguments: &str) -> Result<Option<RoomMode>, String> {
-    let (first, rest) = split(arguments);
-    let on = first != "no" && !first.starts_with('-');
-    let (name, value) =
-        if first == "no" { split(rest) } else { (first.trim_start_matches(['+', '-']), rest) };
+    let (first_word, rest) = split(arguments);
+    let is_on = first_word != "no" && !first_word.starts_with('-');
+    let (name, value) = if first_word == "no" {
+        split(rest)
+    } else {
+        (first_word.trim_start_matches(['+', '-']), rest)
+    };
 
     let kind = match name {
         "key" | "k" => RestrictionKind::Key,
@@ -32,34 +45,42 @@ pub(crate) fn parse(arguments: &str) -> Result<Option<RoomMode>, String> {
         "ban-mask" | "b" => RestrictionKind::BanMask,
         "except-mask" | "e" => RestrictionKind::ExceptMask,
         "invite-mask" | "I" => RestrictionKind::InviteMask,
-        "n" => return Ok(Some(RoomMode::MembersOnly(on))),
+        // IRC's `+n` lets only members post. It has no `RestrictionKind`.
+        "n" => return Ok(Some(RoomMode::MembersOnly(is_on))),
         _ => return Ok(None),
     };
-    mode(kind, value, on).map(Some)
+    mode(kind, value, is_on).map(Some)
 }
 
-/// The mode that adds or removes a restriction, or the error message for an invalid value.
-pub(crate) fn mode(kind: RestrictionKind, value: &str, on: bool) -> Result<RoomMode, String> {
+/// Builds the mode that adds a restriction, or that removes it if `is_on` is false. Returns an
+/// error message if the value is missing or invalid.
+pub(crate) fn mode(kind: RestrictionKind, value: &str, is_on: bool) -> Result<RoomMode, String> {
     let usage = || tr!("view-usage", "Usage: {usage}", usage = USAGE);
-    let text = || if value.is_empty() { Err(usage()) } else { Ok(value.to_owned()) };
+    let required_value = || if value.is_empty() { Err(usage()) } else { Ok(value.to_owned()) };
     Ok(match kind {
-        RestrictionKind::Key => RoomMode::Key(if on { Some(text()?) } else { None }),
-        RestrictionKind::Limit if on => RoomMode::Limit(Some(value.parse().map_err(|_| usage())?)),
+        RestrictionKind::Key => RoomMode::Key(if is_on { Some(required_value()?) } else { None }),
+        RestrictionKind::Limit if is_on => {
+            RoomMode::Limit(Some(value.parse().map_err(|_| usage())?))
+        }
         RestrictionKind::Limit => RoomMode::Limit(None),
-        RestrictionKind::TopicLock => RoomMode::TopicLocked(on),
-        RestrictionKind::Voice => RoomMode::Voice(required_nick("room", &text()?)?, on),
-        RestrictionKind::BanMask => RoomMode::Mask(MaskList::Bans, text()?, on),
-        RestrictionKind::ExceptMask => RoomMode::Mask(MaskList::BanExceptions, text()?, on),
-        RestrictionKind::InviteMask => RoomMode::Mask(MaskList::Invited, text()?, on),
+        RestrictionKind::TopicLock => RoomMode::TopicLocked(is_on),
+        RestrictionKind::Voice => {
+            RoomMode::Voice(required_nick("room", &required_value()?)?, is_on)
+        }
+        RestrictionKind::BanMask => RoomMode::Mask(MaskList::Bans, required_value()?, is_on),
+        RestrictionKind::ExceptMask => {
+            RoomMode::Mask(MaskList::BanExceptions, required_value()?, is_on)
+        }
+        RestrictionKind::InviteMask => RoomMode::Mask(MaskList::Invited, required_value()?, is_on),
     })
 }
 
-/// The request that changes a restriction of a listed room.
+/// Builds the request that changes a restriction of a room in the conversation list.
 pub(crate) fn change(room: RoomId, mode: RoomMode, conversations: &Conversations) -> SetRoomMode {
     SetRoomMode { room: reference(room, conversations), mode }
 }
 
-/// Requests a listed room's restrictions, which arrive in the account state.
+/// Requests the restrictions of a room in the conversation list.
 pub(crate) fn load(
     room: RoomId,
     purpose: RequestPurpose,
@@ -70,13 +91,14 @@ pub(crate) fn load(
     session.request_feature(ConversationId::Room(room), purpose, &request);
 }
 
-/// The text by which a request names a listed room. It is empty if the room is not listed.
+/// The text by which a request names a room. It is empty if the room is not in the conversation
+/// list.
 fn reference(room: RoomId, conversations: &Conversations) -> String {
     let conversation = conversations.get(&ConversationId::Room(room));
     conversation.map(|conversation| conversation.room_reference(room)).unwrap_or_default()
 }
 
-/// Shows the restrictions that have just been loaded.
+/// Lists the restrictions that [`load`] has just fetched, in a note in `conversation`.
 pub(crate) fn show(
     conversation: ConversationId,
     account: &Account,
@@ -98,8 +120,8 @@ pub(crate) fn show(
     conversations.show_note(conversation, EntryKind::Info, text, session);
 }
 
-/// Starts to join a room with a key. It first looks the room up, because the two words of `/join
-/// NAME KEY` may also be the name of a new room.
+/// Starts to execute `/join NAME KEY`. The room is looked up first, because the two words may also
+/// be meant as the name of a new room. The handler of the response does the joining.
 pub(crate) fn join_with_key(
     active: ConversationId,
     name: String,
@@ -110,6 +132,8 @@ pub(crate) fn join_with_key(
 ) {
     let purpose = RequestPurpose::JoinWithKey(name.clone(), key);
     session.request_feature(active, purpose, &FindRoom { name: name.clone() });
+
+    // What the user types until the response is meant for that room.
     composer.type_ahead(name, conversations, session);
 }
 
@@ -120,7 +144,7 @@ mod tests {
     #[test]
     fn restrictions_are_parsed_by_name_or_as_irc_modes() {
         let mask = |list, on| RoomMode::Mask(list, "a*".into(), on);
-        for (ours, irc, mode) in [
+        for (by_name, as_irc_mode, mode) in [
             ("key Tea", "+k Tea", RoomMode::Key(Some("Tea".into()))),
             ("no key", "-k Tea", RoomMode::Key(None)),
             ("limit 5", "+l 5", RoomMode::Limit(Some(5))),
@@ -131,7 +155,7 @@ mod tests {
             ("no except-mask a*", "-e a*", mask(MaskList::BanExceptions, false)),
             ("invite-mask a*", "+I a*", mask(MaskList::Invited, true)),
         ] {
-            assert_eq!([ours, irc].map(parse), [Ok(Some(mode.clone())), Ok(Some(mode))]);
+            assert_eq!([by_name, as_irc_mode].map(parse), [Ok(Some(mode.clone())), Ok(Some(mode))]);
         }
         assert_eq!(["private", "+i", ""].map(parse), [Ok(None), Ok(None), Ok(None)]);
         for incomplete in ["key", "limit many", "no voice"] {

@@ -1,7 +1,7 @@
-//! Resolves room names to conversations, and creates, renames and deletes rooms.
+//! The commands that create and rename a room.
 //!
-//! Only the servers know which room a name refers to. Until they respond, a conversation opened by
-//! name has an ID guessed from that name, which is usually right. It then moves to the real ID.
+//! Each sends a request on behalf of the active conversation, where an error appears. The request's
+//! [`RequestPurpose`] tells the view what to do with the response.
 
 use chatty_protocol::features::room::naming::{MakeRoom, RenameRoom};
 use chatty_protocol::id::RoomId;
@@ -16,6 +16,8 @@ use crate::session::Session;
 use crate::tr;
 use crate::translation::translate;
 
+/// Executes `/new`: requests a new room with this name, or shows why the name is invalid. The
+/// response opens the room.
 pub(crate) fn run_new_room(
     active: ConversationId,
     name: String,
@@ -23,20 +25,21 @@ pub(crate) fn run_new_room(
     conversations: &mut Conversations,
     session: &mut Session,
 ) {
-    match validate_room(&name).map_err(|error| translate(&error)) {
-        Ok(()) => {
-            session.request_feature(
-                active,
-                RequestPurpose::Created(name.clone()),
-                &MakeRoom { name: name.clone() },
-            );
-            composer.type_ahead(name, conversations, session);
-        }
-        Err(reason) => conversations.show_note(active, EntryKind::Error, reason, session),
+    if let Err(error) = validate_room(&name) {
+        conversations.show_note(active, EntryKind::Error, translate(&error), session);
+        return;
     }
+
+    let purpose = RequestPurpose::Created(name.clone());
+    session.request_feature(active, purpose, &MakeRoom { name: name.clone() });
+
+    // What the user types until the response is meant for the new room.
+    composer.type_ahead(name, conversations, session);
 }
 
+/// Requests that a room be renamed.
 pub(crate) fn rename_room(active: ConversationId, room: RoomId, name: &str, session: &mut Session) {
+    // Normalize to Unicode NFC, because macOS types accents as separate characters.
     let name = composed(name);
     session.request_feature(
         active,
@@ -45,7 +48,7 @@ pub(crate) fn rename_room(active: ConversationId, room: RoomId, name: &str, sess
     );
 }
 
-/// The error for naming a conversation that must be opened first.
+/// The error message for a command that names a conversation that is not in the user's list.
 pub(crate) fn unlisted() -> String {
     tr!("view-conversation-unlisted", "That conversation is not in your list. Open it first.")
 }
