@@ -1,4 +1,9 @@
-//! The connection state: which servers were tried, and why none is reachable or accepts messages.
+//! Tracks the client's connection to the servers, so that a front end can show whether it is
+//! connected, and if not, for how long and why.
+//!
+//! The session passes every [`ClientEvent`] to a `ConnectionTracker`, which derives the
+//! [`ConnectionState`] from them. The public items are texts about connection problems, which front
+//! ends also print themselves.
 
 use chatty_protocol::client::{ClientEvent, LostWhy};
 use chatty_protocol::time::Time;
@@ -10,21 +15,22 @@ use crate::translation::translate;
 /// The maximum number of servers whose errors are remembered.
 const ERRORS_MAX: usize = 64;
 
-/// What a front end that can't remove the notice about a cut-off server prints when that is over.
+/// The notice that the server is no longer cut off from the majority. It is for front ends that
+/// print line by line, and so can't remove their earlier warning.
 pub const CONTACT_RESTORED_NOTICE: &str = "You are in contact with the other servers again.";
 
-/// Describes a server's error, including its name.
+/// Describes why the client left a server or could not reach it. The text names the server once.
 pub fn reason(server: &str, reason: &LostWhy) -> String {
-    let reason = match reason {
-        // Most of these are failed connection attempts.
-        LostWhy::Closed(reason) => reason.clone(),
+    let text = match reason {
+        // Most of these are failed attempts to connect, so the usual "connection lost" is left out.
+        LostWhy::Closed(cause) => cause.clone(),
         LostWhy::Silent => tr!("view-server-silent", "not responding; is UDP let through?"),
-        reason => translate(reason),
+        other => translate(other),
     };
-    if reason.contains(server) { reason } else { format!("{server}: {reason}") }
+    if text.contains(server) { text } else { format!("{server}: {text}") }
 }
 
-/// The notice that no server accepts messages right now.
+/// The notice that no server accepts messages right now, so the client holds them in its outbox.
 pub fn held(server: &str, reason: &LostWhy) -> String {
     tr!(
         "view-messages-queued",
@@ -34,27 +40,41 @@ pub fn held(server: &str, reason: &LostWhy) -> String {
     )
 }
 
-/// The connection state, and each server's error while disconnected.
+/// What the client's events have said about the connection so far.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ConnectionTracker {
+    /// Whether the client has a session on a server.
     is_attached: bool,
     /// Whether an attempt to connect has failed since the last connection.
     dial_failed: bool,
-    /// Whether the client has last reported that it found no server with a majority.
+    /// Whether the client's latest report was that it found no server with a majority.
     lacks_majority: bool,
-    /// Since when the client has been disconnected. `None` before the first attempt.
-    since: Option<Time>,
-    /// Each server's latest error, by name or address.
-    errors: Vec<(String, String)>,
-    ended: Option<String>,
+    /// When the client last lost its server, or else began to connect. `None` before the first
+    /// attempt.
+    disconnected_since: Option<Time>,
+    /// The latest error of each server since the last attach, oldest first.
+    errors: Vec<ServerError>,
+    /// Why the client has stopped permanently, or `None` while it runs. The text is empty after an
+    /// orderly end.
+    end_reason: Option<String>,
+}
+
+/// Why one server could not be used.
+#[derive(Clone, Debug)]
+struct ServerError {
+    /// The server's name or address.
+    server: String,
+    /// The description to show to the user.
+    text: String,
 }
 
 impl ConnectionTracker {
-    /// Records the first connection attempt.
+    /// Records the time of the first connection attempt. Later calls do nothing.
     pub(crate) fn begin(&mut self, now: Time) {
-        self.since.get_or_insert(now);
+        self.disconnected_since.get_or_insert(now);
     }
 
+    /// Updates the state from an event of the client.
     pub(crate) fn on_event(&mut self, now: Time, event: &ClientEvent) {
         match event {
             ClientEvent::Attached(_) => {
@@ -62,65 +82,74 @@ impl ConnectionTracker {
                 self.dial_failed = false;
                 self.errors.clear();
             }
-            ClientEvent::Lost { server, why: reason } => self.lost(now, server.as_str(), reason),
-            ClientEvent::Unreachable { addr, why: reason } => self.unreachable(now, addr, reason),
-            ClientEvent::Held { server, why: reason } => self.add(server.as_str(), reason),
+            ClientEvent::Lost { server, why: reason } => self.on_lost(now, server.as_str(), reason),
+            ClientEvent::Unreachable { addr, why: reason } => {
+                self.on_unreachable(now, addr, reason)
+            }
+            ClientEvent::Held { server, why: reason } => self.record_error(server.as_str(), reason),
             ClientEvent::Ended(failure) => {
-                self.ended =
-                    Some(failure.as_ref().map(|failure| translate(failure)).unwrap_or_default());
+                let text = failure.as_ref().map(|failure| translate(failure));
+                self.end_reason = Some(text.unwrap_or_default());
             }
             _ => {}
         }
     }
 
-    fn lost(&mut self, now: Time, server: &str, reason: &LostWhy) {
-        if std::mem::take(&mut self.is_attached) {
-            self.since = Some(now);
+    /// Records that the client has no server, because of this server's error.
+    fn on_lost(&mut self, now: Time, server: &str, reason: &LostWhy) {
+        if self.is_attached {
+            self.is_attached = false;
+            self.disconnected_since = Some(now);
         }
-        self.add(server, reason);
+        self.record_error(server, reason);
     }
 
-    /// An attempt to connect failed. After a server's orderly shutdown, this is the first sign of a problem.
-    fn unreachable(&mut self, now: Time, addr: &str, reason: &LostWhy) {
+    /// Records a failed attempt to connect. This also ends a session: after a server's orderly
+    /// shutdown, it is the first sign of a problem.
+    fn on_unreachable(&mut self, now: Time, addr: &str, reason: &LostWhy) {
         self.dial_failed = true;
-        self.lost(now, addr, reason);
+        self.on_lost(now, addr, reason);
     }
 
-    /// Whether what the last server reported about the others can no longer be trusted.
+    /// Whether the last server's report of which servers are up can no longer be trusted.
     pub(crate) const fn is_server_list_stale(&self) -> bool {
-        self.dial_failed || self.ended.is_some()
+        self.dial_failed || self.end_reason.is_some()
     }
 
     pub(crate) const fn set_has_majority(&mut self, has_majority: bool) {
         self.lacks_majority = !has_majority;
     }
 
-    /// Whether to say that the server is cut off. Having no server at all has a notice of its own.
+    /// Whether the client is attached to a server that is cut off from the majority. False without
+    /// a server, because that has a notice of its own.
     pub(crate) const fn is_cut_off(&self) -> bool {
-        self.lacks_majority && self.is_attached && self.ended.is_none()
+        self.lacks_majority && self.is_attached && self.end_reason.is_none()
     }
 
-    fn add(&mut self, server: &str, cause: &LostWhy) {
-        self.errors.retain(|(other, _)| other != server);
+    /// Records a server's error in place of its previous one. If the list is full, the oldest error
+    /// is dropped.
+    fn record_error(&mut self, server: &str, cause: &LostWhy) {
+        self.errors.retain(|error| error.server != server);
         if self.errors.len() >= ERRORS_MAX {
             self.errors.remove(0);
         }
-        self.errors.push((server.to_owned(), reason(server, cause)));
+        self.errors.push(ServerError { server: server.to_owned(), text: reason(server, cause) });
     }
 
+    /// The connection state to show at this time.
     pub(crate) fn state(&self, now: Time) -> ConnectionState {
-        if let Some(reason) = &self.ended {
+        if let Some(reason) = &self.end_reason {
             return ConnectionState::Closed(reason.clone());
         }
         if self.is_attached {
             return ConnectionState::Connected;
         }
 
-        let since = self.since.unwrap_or(now);
+        let since = self.disconnected_since.unwrap_or(now);
         let elapsed_ms = u64::try_from(now.since(since).as_millis()).unwrap_or(u64::MAX);
         ConnectionState::Connecting {
             elapsed_ms,
-            errors: self.errors.iter().map(|(_, reason)| reason.clone()).collect(),
+            errors: self.errors.iter().map(|error| error.text.clone()).collect(),
         }
     }
 }
