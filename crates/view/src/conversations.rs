@@ -1,4 +1,17 @@
-//! The listed conversations: their timelines, history paging, topics and outgoing messages.
+//! The user's conversations: their rooms, direct conversations and groups, as the view knows them.
+//!
+//! [`Conversations`] is the list, and a [`Conversation`] holds the state of one, such as its
+//! timeline and its draft. This file adds, removes and restores conversations. The submodules add
+//! methods for one subject each, such as loading history or showing notes.
+//!
+//! - A *listed* conversation is one in this list. The *active* one is the one that the user has
+//!   selected.
+//! - A *closed* conversation is a direct or group conversation that the user has hidden until its
+//!   next message.
+//! - An *entry* is one row of a timeline. A *note* is an entry that this client generates, such as
+//!   an error message.
+//!
+//! Throughout, `conv` is a conversation's ID and `conversation` is its state.
 
 pub(crate) mod entry_text;
 pub(crate) mod divider;
@@ -33,22 +46,30 @@ use crate::saved_state::SavedState;
 
 /// The maximum number of listed conversations, far more than any user has.
 pub(crate) const CONVERSATIONS_MAX: usize = 20_000;
+/// The number of entries per history page.
+pub(crate) const PAGE: u32 = 50;
 
 /// The listed conversations, and which of them is active.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Conversations {
     listed: BTreeMap<ConversationId, Conversation>,
     active: Option<ConversationId>,
-    /// Direct and group conversations that the user closed, up to [`CONVERSATIONS_MAX`]. A new message reopens one.
+    /// The closed conversations, up to [`CONVERSATIONS_MAX`].
     closed: BTreeSet<ConversationId>,
-    /// Groups without messages that the user has opened, up to [`CONVERSATIONS_MAX`]. They are no longer new.
+    /// The groups that have no messages and that the user has already visited, up to
+    /// [`CONVERSATIONS_MAX`]. The sidebar no longer marks them as new.
     opened_groups: BTreeSet<RoomId>,
+    /// The conversation of each message that is being sent.
     pub(crate) outbox: Outbox,
-    /// Notes held until the first conversation opens.
+    /// The kind and text of each note that was shown before any conversation was active. They
+    /// appear in the first one that is.
     early_notes: Vec<(EntryKind, String)>,
-    /// While this is set, it receives the errors that would become notes.
+    /// While this is `Some`, it collects the error messages that would otherwise become notes. The
+    /// view uses it to show an action's errors in a prompt.
     pub(crate) diverted_errors: Option<Vec<String>>,
-    last_entry: u64,
+    /// The last [`EntryId`] that was given out. The IDs are unique across conversations.
+    last_entry_id: u64,
+    /// Whether the front end needs to redraw.
     changed: bool,
 }
 
@@ -95,11 +116,12 @@ impl Conversations {
         std::mem::replace(&mut self.active, conv)
     }
 
-    /// Records whether something that is shown has changed.
+    /// Requests a redraw if `has_changed` is true. `false` doesn't cancel an earlier request.
     pub(crate) const fn mark_changed(&mut self, has_changed: bool) {
         self.changed |= has_changed;
     }
 
+    /// Returns whether a redraw was requested since the last call.
     pub(crate) fn take_changed(&mut self) -> bool {
         std::mem::take(&mut self.changed)
     }
@@ -108,18 +130,20 @@ impl Conversations {
         &self.closed
     }
 
-    /// Keeps a conversation off the list until its next message.
+    /// Marks a conversation as closed, which keeps servers from listing it again until its next
+    /// message. [`Self::forget`] removes it from the list.
     pub(crate) fn close(&mut self, conv: ConversationId) {
         if self.closed.len() < CONVERSATIONS_MAX {
             self.closed.insert(conv);
         }
     }
 
-    /// Lets a server list these closed conversations again. Returns whether there were any.
+    /// Unmarks the closed conversations that `is_wanted` selects, so that a server can list them
+    /// again. Returns whether there were any.
     pub(crate) fn reopen(&mut self, is_wanted: impl Fn(ConversationId) -> bool) -> bool {
-        let before = self.closed.len();
+        let count_before = self.closed.len();
         self.closed.retain(|conv| !is_wanted(*conv));
-        self.closed.len() < before
+        self.closed.len() < count_before
     }
 
     pub(crate) const fn opened_groups(&self) -> &BTreeSet<RoomId> {
@@ -131,6 +155,7 @@ impl Conversations {
         self.opened_groups.remove(&room);
     }
 
+    /// Forgets all conversations, after a login to another account.
     pub(crate) fn reset(&mut self) {
         self.listed.clear();
         self.closed.clear();
@@ -139,7 +164,7 @@ impl Conversations {
         self.active = None;
     }
 
-    /// Lists the conversations of the previous run.
+    /// Lists the conversations that the previous run saved, with their drafts.
     pub(crate) fn restore(&mut self, saved: SavedState) {
         self.closed.extend(saved.closed_directs.into_iter().map(ConversationId::Person));
         self.closed.extend(saved.closed_groups.into_iter().map(ConversationId::Room));
@@ -165,6 +190,7 @@ impl Conversations {
             }
         }
 
+        // The IDs of these rooms came from a server, and are not guesses.
         for room in saved.names.rooms {
             if let Some(conversation) = self.listed.get_mut(&ConversationId::Room(room)) {
                 conversation.has_its_id = true;
@@ -172,21 +198,26 @@ impl Conversations {
         }
     }
 
-    /// Moves a conversation to another ID, and merges it with the one that may be there.
-    pub(crate) fn change_id(&mut self, guessed: ConversationId, room: ConversationId) {
+    /// Moves a conversation from a guessed ID to its real one. If the real ID is already listed,
+    /// the draft and the outgoing messages are merged into that conversation.
+    ///
+    /// A room that is opened by name has an ID guessed from that name until a server responds.
+    pub(crate) fn change_id(&mut self, guessed: ConversationId, real: ConversationId) {
         let Some(mut conversation) = self.listed.remove(&guessed) else { return };
-        let own = self.outbox.redirect(guessed, room);
-        match self.listed.get_mut(&room) {
-            Some(known) => {
-                known.draft = join_drafts(std::mem::take(&mut known.draft), conversation.draft);
-                for ticket in &own {
+        let outgoing_tickets = self.outbox.redirect(guessed, real);
+        match self.listed.get_mut(&real) {
+            Some(existing) => {
+                existing.draft =
+                    join_drafts(std::mem::take(&mut existing.draft), conversation.draft);
+                for ticket in &outgoing_tickets {
                     if let Some(entry) = conversation.timeline.take_outgoing(*ticket) {
-                        known.timeline.push_outgoing(*ticket, entry);
+                        existing.timeline.push_outgoing(*ticket, entry);
                     }
                 }
             }
             None => {
-                // Anything loaded under the guessed ID belongs to another room.
+                // Anything loaded under the guessed ID belongs to another room. Clearing the
+                // timeline keeps its notes and outgoing messages.
                 conversation.timeline.clear();
                 let Conversation {
                     name, timeline, draft, status, is_newly_created, visited, ..
@@ -199,52 +230,70 @@ impl Conversations {
                     visited,
                     ..Conversation::new(name)
                 };
-                self.listed.insert(room, fresh);
+                self.listed.insert(real, fresh);
             }
         }
 
         if self.active == Some(guessed) {
-            self.active = Some(room);
+            self.active = Some(real);
         }
     }
 
-    /// Removes a conversation. Its pending messages are remembered until answered, because a
-    /// refusal would otherwise be invisible.
+    /// Removes a conversation from the list. The outbox remembers its outgoing messages, so that
+    /// the user is still told if one fails.
     pub(crate) fn forget(&mut self, conv: ConversationId) {
         if let Some(conversation) = self.listed.remove(&conv) {
             self.outbox.orphan(conv, conversation);
         }
     }
 
+    /// Allocates the ID for a new entry.
     pub(crate) const fn next_entry_id(&mut self) -> EntryId {
-        self.last_entry += 1;
-        EntryId(self.last_entry)
+        self.last_entry_id += 1;
+        EntryId(self.last_entry_id)
     }
 
-    /// How many entries a conversation retains.
+    /// The maximum number of entries that a conversation keeps loaded.
     pub(crate) fn entries_max(&self, conv: ConversationId) -> usize {
-        let inactive = self.listed.get(&conv).filter(|_| self.active != Some(conv));
-        inactive.map_or(ACTIVE_ENTRIES_MAX, |conversation| conversation.entries_max)
+        match self.listed.get(&conv) {
+            Some(conversation) if self.active != Some(conv) => conversation.entries_max,
+            _ => ACTIVE_ENTRIES_MAX,
+        }
     }
 
-    /// Returns a conversation, adding it to the list if necessary.
+    /// Returns a conversation, which is added to the list under `name` if it isn't listed. It is no
+    /// longer closed afterwards. If the list is full, another conversation makes way.
     pub(crate) fn get_or_insert(&mut self, conv: ConversationId, name: &str) -> &mut Conversation {
         self.closed.remove(&conv);
         if self.listed.len() >= CONVERSATIONS_MAX && !self.listed.contains_key(&conv) {
-            let idle = self.listed.iter().filter(|(conv, _)| Some(**conv) != self.active);
-            let idle = idle.min_by_key(|(_, c)| (!c.draft.is_empty(), c.visited));
-            if let Some(idle) = idle.map(|(conv, _)| *conv) {
-                self.forget(idle);
-            }
+            self.evict_one();
         }
         self.listed.entry(conv).or_insert_with(|| Conversation::new(name.to_owned()))
     }
 
-    /// Removes conversations that the account no longer has. One that is active or has a draft or
-    /// an outgoing message stays, with no unread messages.
+    /// Removes the inactive conversation that was visited longest ago. One with a draft is chosen
+    /// only if all have one.
+    fn evict_one(&mut self) {
+        let inactive = self.listed.iter().filter(|(conv, _)| Some(**conv) != self.active);
+        let least_needed = inactive.min_by_key(|(_, conversation)| {
+            let has_draft = !conversation.draft.is_empty();
+            (has_draft, conversation.visited)
+        });
+        if let Some(conv) = least_needed.map(|(conv, _)| *conv) {
+            self.forget(conv);
+        }
+    }
+
+    /// Removes the conversations that `is_gone` selects, because the account no longer has them.
+    /// One that is active or has a draft or an outgoing message stays, with no unread messages.
     pub(crate) fn unlist(&mut self, is_gone: impl Fn(&ConversationId, &Conversation) -> bool) {
-        let all = self.listed.iter().filter(|(conv, c)| is_gone(conv, c));
-        let gone: Vec<ConversationId> = all.map(|(conv, _)| *conv).collect();
+        let gone: Vec<ConversationId> = self
+            .listed
+            .iter()
+            .filter(|(conv, conversation)| is_gone(conv, conversation))
+            .map(|(conv, _)| *conv)
+            .collect();
+
         for conv in gone {
             let is_used = self.is_used(conv);
             let Some(conversation) = self.listed.get_mut(&conv) else { continue };
@@ -257,6 +306,3 @@ impl Conversations {
         }
     }
 }
-
-/// The number of entries per history page.
-pub(crate) const PAGE: u32 = 50;

@@ -1,4 +1,10 @@
-//! The mode of a conversation's composer, in which the draft is an edit or a reply.
+//! The mode of a conversation's composer, which says that its text is an edit or a reply. Without a
+//! mode, the text is an ordinary new message.
+//!
+//! An edit borrows the composer: it sets the current draft aside, and brings it back when it ends.
+//! The *lasting draft* is the draft of the next new message. During an edit that is the one set
+//! aside, and otherwise it is the composer's text. Only the lasting draft is saved, because after a
+//! restart the text of an edit would be sent as a new message.
 
 use chatty_protocol::types::message::{MessageRef, Reply};
 
@@ -6,7 +12,7 @@ use crate::conversations::Conversations;
 use crate::conversations::state::Conversation;
 use crate::model::{ConversationId, EntryId};
 
-/// What the draft is for, other than a new message.
+/// What the composer's text is for, if it is not an ordinary new message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Mode {
     Edit(Editing),
@@ -16,37 +22,42 @@ pub(crate) enum Mode {
 /// An edit in progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Editing {
+    /// The timeline entry that is being edited.
     pub(crate) entry: EntryId,
-    /// `None` if the message was unsent when the edit began.
+    /// The message that is being edited. `None` if no server had stored it when the edit began.
     pub(crate) message: Option<MessageRef>,
     /// The draft that was set aside.
     draft: String,
-    /// What that draft replies to.
+    /// What the draft that was set aside replies to.
     pub(crate) reply: Option<Reply>,
 }
 
 impl Conversation {
-    /// Sets the draft aside, and puts a message's text in its place.
+    /// Starts to edit the entry `id`: sets the draft aside, and puts the message's `text` in its
+    /// place.
     pub(crate) fn start_edit(&mut self, id: EntryId, message: Option<MessageRef>, text: String) {
-        let draft = std::mem::replace(&mut self.draft, text);
+        let replaced_text = std::mem::replace(&mut self.draft, text);
         let (draft, reply) = match self.composer_mode.take() {
-            Some(Mode::Edit(previous)) => (previous.draft, previous.reply),
-            Some(Mode::Reply(reply)) => (draft, Some(reply)),
-            None => (draft, None),
+            // The earlier edit is abandoned, and the draft that it set aside stays aside.
+            Some(Mode::Edit(earlier)) => (earlier.draft, earlier.reply),
+            Some(Mode::Reply(reply)) => (replaced_text, Some(reply)),
+            None => (replaced_text, None),
         };
         self.composer_mode = Some(Mode::Edit(Editing { entry: id, message, draft, reply }));
         self.is_confirming = false;
     }
 
-    /// Ends an edit, which brings back the previous draft, or else makes the draft an ordinary message.
+    /// Ends the current mode. After an edit, the draft that was set aside comes back, and is a
+    /// reply again if it was one. After a reply, the text stays as an ordinary message.
     pub(crate) fn end_composer_mode(&mut self) {
-        if let Some(Mode::Edit(Editing { draft, reply, .. })) = self.composer_mode.take() {
+        let ended = self.composer_mode.take();
+        if let Some(Mode::Edit(Editing { draft, reply, .. })) = ended {
             self.draft = draft;
             self.composer_mode = reply.map(Mode::Reply);
         }
     }
 
-    /// Replaces the draft of a new message, without disturbing an edit.
+    /// Replaces the lasting draft and what it replies to, without disturbing an edit.
     pub(crate) fn set_lasting_draft(&mut self, text: String, reply: Option<Reply>) {
         if let Some(Mode::Edit(editing)) = &mut self.composer_mode {
             editing.draft = text;
@@ -66,7 +77,7 @@ impl Conversation {
         }
     }
 
-    /// The draft of a new message. An edit is never saved: after a restart it would be sent as a new message.
+    /// The draft of the next new message, even while an edit occupies the composer.
     pub(crate) fn lasting_draft(&self) -> &str {
         match &self.composer_mode {
             Some(Mode::Edit(editing)) => &editing.draft,
@@ -76,6 +87,8 @@ impl Conversation {
 }
 
 impl Conversations {
+    /// Makes the active conversation's draft a reply to the entry `id`, which ends any edit. Does
+    /// nothing unless the entry is a stored message.
     pub(crate) fn start_reply(&mut self, id: EntryId) {
         let Some((conv, reply)) = self.reply_to(id) else { return };
         if let Some(conversation) = self.get_mut(&conv) {
@@ -84,12 +97,15 @@ impl Conversations {
         }
     }
 
+    /// Ends the edit or reply in the active conversation.
     pub(crate) fn cancel_composer_mode(&mut self) {
         if let Some(conversation) = self.active_mut() {
             conversation.end_composer_mode();
         }
     }
 
+    /// Ends a conversation's reply mode, and returns what the draft replied to. In any other mode,
+    /// it changes nothing and returns `None`.
     pub(crate) fn take_reply(&mut self, conv: ConversationId) -> Option<Reply> {
         let mode = &mut self.get_mut(&conv)?.composer_mode;
         let &Mode::Reply(reply) = mode.as_ref()? else { return None };

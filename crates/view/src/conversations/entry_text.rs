@@ -1,5 +1,15 @@
-//! Builds timeline entries from events, outgoing messages and local notes, and applies edits to them. It also writes
-//! the sentences for events that are not messages, such as joins and kicks.
+//! Builds timeline entries, and reads and edits their text.
+//!
+//! A [`RawEntry`] comes from one of three sources: a server's event ([`entry`]), a message that the
+//! user is sending ([`outgoing`]), or a note of this client ([`note`]). For an event that is not a
+//! message, such as a join or a kick, this module writes the sentence to show.
+//!
+//! A message has two independent kinds:
+//!
+//! - Its [`Manner`] says whether it is ordinary, an emote or a notice. A typed prefix such as `/me`
+//!   selects it. An entry stores the manner as its [`EntryKind`], and its text without the prefix.
+//! - Its content [`Kind`] says whether it is text, a poll, a forward and so on. The sender can set
+//!   it explicitly. Otherwise it follows from the form of the text.
 
 use std::sync::Arc;
 
@@ -25,7 +35,8 @@ use crate::translation::translate;
 /// The maximum length of a preview, in characters.
 const PREVIEW_CHARS_MAX: usize = 200;
 
-/// The timeline entry for an event, or `None` if users do not see such events.
+/// Builds the timeline entry for an event, or returns `None` if users do not see such events. `me`
+/// is the user's account. Without it, the entry never counts as a mention of the user.
 pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<RawEntry> {
     let event = &line.event;
     let trailing_fields = event.trailing_fields();
@@ -36,12 +47,14 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
 
     let (kind, nick, text) = match body {
         Body::Msg(Msg { nick, text }) | Body::Direct(Direct { nick, text, .. }) => {
-            // Use the manner that its server recorded. Older servers record only plain messages.
-            let (manner, bare) = match trailing_fields.manner.unmarked(&text) {
-                Some(bare) => (trailing_fields.manner, bare),
+            // Use the manner that the accepting server recorded, if the text has its prefix. Older
+            // servers record every message as ordinary, so a prefix then stays in the text.
+            let (manner, unprefixed) = match trailing_fields.manner.unmarked(&text) {
+                Some(unprefixed) => (trailing_fields.manner, unprefixed),
                 None => (Manner::Said, &*text),
             };
-            (kind(manner), nick, display_text(manner, details.caption(bare)))
+            let without_file_label = details.caption(unprefixed);
+            (entry_kind(manner), nick, display_text(manner, without_file_label))
         }
         body => {
             let (nick, text) = describe_event(body, event.actor, event.is_ban())?;
@@ -56,7 +69,11 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         Leave::KIND => Some(MembershipChange::Left),
         _ => None,
     };
-    let mark = details.extensions.mark();
+
+    // This is the content kind that the sender has set explicitly, if any.
+    let explicit_kind = details.extensions.mark();
+    let message_kind =
+        kind_of(explicit_kind, event.text().unwrap_or_default(), details.file.is_some());
     let Annotations { edit, reactions, replies, notes, .. } =
         details.annotations.unwrap_or_default();
 
@@ -71,8 +88,8 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         time_ms: event.wall_ms,
         markup,
         text,
-        message_kind: kind_of(mark, event.text().unwrap_or_default(), details.file.is_some()),
-        is_kind_fixed: mark.is_some_and(|mark| mark != Kind::Text),
+        message_kind,
+        is_kind_fixed: explicit_kind.is_some_and(|explicit| explicit != Kind::Text),
         file: details.file.map(Arc::from),
         state: DeliveryState::Replicated,
         mentions_me,
@@ -106,35 +123,44 @@ fn moderation_target(body: &Body) -> Option<Box<(AccountId, String)>> {
 
 /// Parses a message's text. Returns `None` if it has no markup.
 fn parse_markup(text: &str, author: Option<AccountId>) -> Option<Arc<Markup>> {
-    // Webhooks, apps and imports, whose authors have a tag, turn Slack's tables into text without a row of dashes.
+    // An author with a tag is a webhook, an app or an import. These turn Slack's tables into text
+    // that lacks Markdown's row of dashes, so such tables are recognized too.
     let has_tag = author.and_then(author_tag).is_some();
     let tables = if has_tag { Tables::Flattened } else { Tables::Markdown };
     Markup::parse(text, tables).map(Arc::new)
 }
 
 impl RawEntry {
-    /// The message that it shows, if a server has stored it.
+    /// The message that this entry shows. `None` if it is no message, or if no server has stored
+    /// it.
     pub(crate) fn message(&self) -> Option<MessageRef> {
-        self.key.and(Some(MessageRef::new(self.who.as_ref()?.0, self.mid?)))
+        let (author, _) = self.who.as_ref()?;
+        let message = MessageRef::new(*author, self.mid?);
+        let is_stored = self.key.is_some();
+        is_stored.then_some(message)
     }
 
-    /// Its author's name with any tag. Empty for a note.
+    /// The author's name, with a tag such as "bot" if the account has one. Empty for a note.
     pub(crate) fn author_label(&self) -> String {
         self.who.as_ref().map(|(account, nick)| author_label(*account, nick)).unwrap_or_default()
     }
 
-    /// Puts the label of the entry's file, if it has one, in front of `text`.
+    /// Returns `text` with the label of this entry's file in front, or unchanged if there is no
+    /// file.
     pub(crate) fn labelled(&self, text: &str) -> String {
         self.file.as_ref().map_or_else(|| text.to_owned(), |file| file.text_with(text))
     }
 
+    /// The entry's text, interpreted according to its content kind.
     pub(crate) fn content(&self) -> Content<'_> {
         Content::new(self.message_kind, &self.text)
     }
 
-    /// The text that its author can edit, as they would type it. `None` for polls, calls and alerts.
+    /// The text that the author can edit, as they would type it. `None` for polls, calls and
+    /// alerts.
     pub(crate) fn editable_text(&self) -> Option<String> {
         match self.content() {
+            // Once an explicit forward is stored, only its comment can change.
             Content::Forward { comment, .. } if self.is_kind_fixed && self.key.is_some() => {
                 Some(as_typed(self.kind, comment))
             }
@@ -143,36 +169,41 @@ impl RawEntry {
         }
     }
 
-    /// Its summary, in the user's language.
+    /// Describes the entry's content and file as text, in the user's language.
     pub(crate) fn summary(&self) -> String {
-        translate(&summarize(&self.content(), self.file.as_deref(), usize::MAX))
+        let no_length_limit = usize::MAX;
+        translate(&summarize(&self.content(), self.file.as_deref(), no_length_limit))
             .trim_end()
             .to_owned()
     }
 
-    /// The start of its summary, on one line.
+    /// The start of [`Self::summary`], on one line.
     pub(crate) fn preview(&self) -> String {
-        let line =
-            self.summary().split_whitespace().take(PREVIEW_CHARS_MAX).collect::<Vec<_>>().join(" ");
-        shorten(line, PREVIEW_CHARS_MAX)
+        let summary = self.summary();
+        // A word has at least one character, so this many words always fill the preview.
+        let words: Vec<&str> = summary.split_whitespace().take(PREVIEW_CHARS_MAX).collect();
+        shorten(words.join(" "), PREVIEW_CHARS_MAX)
     }
 
-    /// Applies the message's current state, and returns whether that changed anything.
+    /// Applies a server's report of the message's latest edit, reactions, reply count and notes
+    /// (such as a poll's votes). Returns whether that changed the entry.
     pub(crate) fn annotate(&mut self, annotations: &Annotations) -> bool {
+        // The IDs of edits are ordered by time, and `None` (never edited) is less than any ID.
         let newer_edit = annotations.edit.as_ref().filter(|edit| self.edit < Some(edit.mid));
         if let Some(edit) = newer_edit {
             self.apply_edit(edit);
         }
 
-        let is_same = self.reactions == annotations.reactions
+        let is_rest_unchanged = self.reactions == annotations.reactions
             && self.replies == annotations.replies
             && self.notes == annotations.notes;
         self.notes.clone_from(&annotations.notes);
         self.reactions.clone_from(&annotations.reactions);
         self.replies = annotations.replies;
-        newer_edit.is_some() || !is_same
+        newer_edit.is_some() || !is_rest_unchanged
     }
 
+    /// Replaces the text, and everything that comes with the text, by that of an edit.
     fn apply_edit(&mut self, edit: &Edit) {
         self.set_text(&edit.text);
         if !self.is_kind_fixed {
@@ -187,8 +218,10 @@ impl RawEntry {
         self.is_edited = edit.edited_ms().is_some();
     }
 
-    /// Takes the text of another copy of the message, if that has a later edit.
+    /// Copies the text and what comes with it from another copy of the same message, if that copy
+    /// has a later edit.
     pub(crate) fn keep_later_edit(&mut self, other: &Self) {
+        // As in `annotate`, `None` is less than the ID of any edit.
         if self.edit < other.edit {
             self.edit = other.edit;
             self.is_edited = other.is_edited;
@@ -203,18 +236,19 @@ impl RawEntry {
         }
     }
 
-    /// Sets the text as it was typed. A prefix such as `/me` sets the entry's kind, except in a file's caption.
+    /// Sets the text from what the user typed. A prefix such as `/me` sets the entry's kind, except
+    /// in a file's caption.
     pub(crate) fn set_text(&mut self, typed: &str) {
-        let (manner, bare) =
+        let (manner, unprefixed) =
             if self.file.is_some() { (Manner::Said, typed) } else { Manner::of(typed) };
-        self.kind = kind(manner);
-        self.text = display_text(manner, bare);
+        self.kind = entry_kind(manner);
+        self.text = display_text(manner, unprefixed);
         self.markup = parse_markup(&self.text, self.who.as_ref().map(|(account, _)| *account));
     }
 }
 
 /// The entry kind for a message's manner.
-const fn kind(manner: Manner) -> EntryKind {
+const fn entry_kind(manner: Manner) -> EntryKind {
     match manner {
         Manner::Said => EntryKind::Message,
         Manner::Done => EntryKind::Emote,
@@ -232,13 +266,15 @@ pub(crate) fn as_typed(kind: EntryKind, text: &str) -> String {
     format!("{}{text}", manner.mark())
 }
 
-/// The text to show for a message. `bare` is its text without the prefix of its manner, such as `/me`.
-fn display_text(manner: Manner, bare: &str) -> String {
-    let shown = if manner == Manner::Said { bare } else { bare.trim() };
+/// The text to show for a message, given its text without a prefix such as `/me`. Only an ordinary
+/// message keeps the white space around it.
+fn display_text(manner: Manner, unprefixed: &str) -> String {
+    let shown = if manner == Manner::Said { unprefixed } else { unprefixed.trim() };
     shown.to_owned()
 }
 
-/// The entry for a message that the user is sending.
+/// Builds the entry for a message that the user is sending. `me` is their account and nickname, and
+/// `text` is as they typed it.
 pub(crate) fn outgoing(
     id: EntryId,
     me: (AccountId, String),
@@ -247,13 +283,12 @@ pub(crate) fn outgoing(
     options: SendOptions,
     file: Option<Arc<Attachment>>,
 ) -> RawEntry {
-    let state = DeliveryState::Sending;
     let SendOptions { reply, is_thread_only, is_urgent, kind: message_kind } = options;
     let mut entry = RawEntry {
         id,
         who: Some(me),
         time_ms,
-        state,
+        state: DeliveryState::Sending,
         reply,
         file,
         is_urgent,
@@ -266,12 +301,13 @@ pub(crate) fn outgoing(
     entry
 }
 
-/// An entry generated by this client.
+/// Builds a note: an entry that this client generates, such as an error message.
 pub(crate) fn note(id: EntryId, kind: EntryKind, text: String, time_ms: u64) -> RawEntry {
     RawEntry { id, kind, time_ms, text, ..RawEntry::default() }
 }
 
-/// The nickname of an event's actor, and a sentence that describes the event. `None` if the event has no such sentence.
+/// Returns the nickname of an event's actor, and a sentence that describes the event. `None` for
+/// messages, and for events that users do not see. `is_ban` says whether a kick is also a ban.
 fn describe_event(body: Body, actor: AccountId, is_ban: bool) -> Option<(String, String)> {
     let label = |nick: &str| author_label(actor, nick);
     match body {
@@ -302,6 +338,7 @@ fn describe_event(body: Body, actor: AccountId, is_ban: bool) -> Option<(String,
                 tr!("view-event-retention", "{name} set message retention: {limit}", name, limit);
             Some((change.nick, text))
         }
+        // Without a previous nickname there is no change to announce.
         Body::Nick(change) if change.before.is_empty() => None,
         Body::Nick(change) => {
             let name = label(&change.before);
@@ -318,6 +355,7 @@ fn describe_event(body: Body, actor: AccountId, is_ban: bool) -> Option<(String,
     }
 }
 
+/// The sentence for `name` removing or banning `target`.
 fn describe_kick(name: String, target: &str, reason: &str, is_ban: bool) -> String {
     let text = if is_ban {
         tr!("view-event-banned", "{name} banned {target}", name, target)
@@ -327,6 +365,7 @@ fn describe_kick(name: String, target: &str, reason: &str, is_ban: bool) -> Stri
     if reason.is_empty() { text } else { format!("{text}: {reason}") }
 }
 
+/// The sentence for `name` giving `target` a new role.
 fn describe_role(name: String, target: &str, role: Rank) -> String {
     match role {
         Rank::Member => tr!(
@@ -350,6 +389,7 @@ fn describe_role(name: String, target: &str, role: Rank) -> String {
     }
 }
 
+/// The sentence for `name` setting the topic, or clearing it if it is empty.
 fn describe_topic(name: String, topic: &str) -> String {
     if topic.is_empty() {
         tr!("view-event-topic-cleared", "{name} cleared the topic", name)
@@ -358,15 +398,15 @@ fn describe_topic(name: String, topic: &str) -> String {
     }
 }
 
-/// Describes a retention policy.
-pub(crate) fn describe_retention(keep: Retention) -> String {
+/// Describes how long a room retains messages. A limit of 0 means that there is no such limit.
+pub(crate) fn describe_retention(retention: Retention) -> String {
     const DAY_MS: u64 = 24 * 60 * 60 * 1000;
-    let days = (keep.age_ms > 0).then(|| match keep.age_ms.div_ceil(DAY_MS) {
+    let days = (retention.age_ms > 0).then(|| match retention.age_ms.div_ceil(DAY_MS) {
         1 => tr!("view-retention-day", "a day"),
         days => tr!("view-retention-days", "{count} days", count = days),
     });
-    let messages = (keep.messages > 0).then(|| {
-        tr!("view-retention-messages", "the last {count} messages", count = keep.messages)
+    let messages = (retention.messages > 0).then(|| {
+        tr!("view-retention-messages", "the last {count} messages", count = retention.messages)
     });
 
     match (days, messages) {
@@ -379,6 +419,7 @@ pub(crate) fn describe_retention(keep: Retention) -> String {
 }
 
 impl Session {
+    /// The author of an entry as a front end shows them. `None` for a note.
     pub(crate) fn author_of(&self, entry: &RawEntry) -> Option<Author> {
         let (account, nick) = entry.who.as_ref()?;
 
@@ -399,7 +440,7 @@ mod tests {
 
     #[test]
     fn entry_uses_manner_recorded_by_its_server() {
-        let shown = |text: &str, manner| {
+        let kind_and_text = |text: &str, manner| {
             let body = Body::Msg(Msg { nick: "ann".into(), text: text.into() });
             let trailing_fields = TrailingFields { manner, ..TrailingFields::default() }.encode();
             let event = Event {
@@ -417,10 +458,13 @@ mod tests {
             (entry.kind, entry.text)
         };
         let waves = "/me waves".to_owned();
-        assert_eq!(shown(&waves, Manner::Done), (EntryKind::Emote, "waves".into()));
-        assert_eq!(shown("/notice stored", Manner::Notice), (EntryKind::Notice, "stored".into()));
+        assert_eq!(kind_and_text(&waves, Manner::Done), (EntryKind::Emote, "waves".into()));
+        assert_eq!(
+            kind_and_text("/notice stored", Manner::Notice),
+            (EntryKind::Notice, "stored".into())
+        );
         // Older servers ignored these prefixes.
-        assert_eq!(shown(&waves, Manner::Said), (EntryKind::Message, waves.clone()));
-        assert_eq!(shown("waves", Manner::Done), (EntryKind::Message, "waves".into()));
+        assert_eq!(kind_and_text(&waves, Manner::Said), (EntryKind::Message, waves.clone()));
+        assert_eq!(kind_and_text("waves", Manner::Done), (EntryKind::Message, "waves".into()));
     }
 }

@@ -1,4 +1,5 @@
-//! Applies the user's preferences to the entries of a conversation.
+//! Applies the user's preferences to a timeline: which entries it shows, and which names and words
+//! it highlights in their texts.
 
 use crate::conversations::{Conversations, timeline};
 use crate::model::ConversationId;
@@ -6,17 +7,25 @@ use crate::preferences::Preferences;
 use crate::session::Session;
 use crate::text::MentionMatcher;
 
-/// The maximum number of names highlighted in texts, which is the size of the active room's member
-/// list.
+/// The maximum number of members whose names are highlighted. The active room's member list has the
+/// same limit.
 const NAMES_MAX: usize = 100;
 
 impl Preferences {
-    /// Whether a conversation's timeline shows an entry.
+    /// Whether a conversation's main timeline shows an entry. It hides the entries of ignored
+    /// users, and may hide the replies that were sent only to their thread.
     pub(crate) fn is_wanted(&self, entry: &timeline::RawEntry) -> bool {
-        self.is_unblocked(entry) && !(self.hides_thread_replies && entry.attention.is_thread_only)
+        let is_hidden_reply = self.hides_thread_replies && entry.attention.is_thread_only;
+        self.is_unblocked(entry) && !is_hidden_reply
     }
 
-    /// The names to highlight in a conversation's texts.
+    /// Whether an entry's author is not ignored. True for a note, which has no author.
+    pub(crate) fn is_unblocked(&self, entry: &timeline::RawEntry) -> bool {
+        entry.who.as_ref().is_none_or(|(account, _)| !self.is_ignored(*account))
+    }
+
+    /// Builds the matcher for what is highlighted in a conversation's texts: the user's own name,
+    /// their highlight words and the members' nicknames.
     pub(crate) fn highlight_names(
         &self,
         conv: ConversationId,
@@ -26,26 +35,18 @@ impl Preferences {
         self.highlight_names_and(&[], conv, conversations, session)
     }
 
-    /// The same, with the names of user groups.
+    /// Like [`Self::highlight_names`], but the matcher also finds the names of these user groups.
     pub(crate) fn highlight_names_and(
         &self,
-        groups: &[String],
+        group_names: &[String],
         conv: ConversationId,
         conversations: &Conversations,
         session: &Session,
     ) -> MentionMatcher {
-        let members = conversations.get(&conv).map(|c| c.members.people.as_slice());
-        let people = members.unwrap_or_default().iter().take(NAMES_MAX);
-        MentionMatcher::new(
-            session.my_name(),
-            self.highlight_words(),
-            people.map(|person| &person.nick).chain(groups).map(String::as_str),
-        )
-    }
-}
-
-impl Preferences {
-    pub(crate) fn is_unblocked(&self, entry: &timeline::RawEntry) -> bool {
-        entry.who.as_ref().is_none_or(|(account, _)| !self.is_ignored(*account))
+        let conversation = conversations.get(&conv);
+        let members = conversation.map(|listed| listed.members.people.as_slice());
+        let nicks = members.unwrap_or_default().iter().take(NAMES_MAX).map(|member| &member.nick);
+        let other_names = nicks.chain(group_names).map(String::as_str);
+        MentionMatcher::new(session.my_name(), self.highlight_words(), other_names)
     }
 }

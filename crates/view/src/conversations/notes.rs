@@ -1,18 +1,25 @@
-//! Local notes: responses and errors that appear in a timeline.
+//! Shows notes. A *note* is a timeline entry that this client generates and only this user sees,
+//! such as a command's output (`EntryKind::Info`) or an error message (`EntryKind::Error`).
+//!
+//! A note is added to the end of a conversation's timeline. Notes that come up before any
+//! conversation is active wait, and appear in the first one that is. This module also handles the
+//! two changes that are announced by a note: a room's new name and a user's new nickname.
 
 use chatty_protocol::event::Body;
+use chatty_protocol::session::Line;
 
-use crate::conversations::state::{Conversation, ConversationStatus};
+use crate::conversations::state::ConversationStatus;
 use crate::conversations::timeline::RawEntry;
 use crate::conversations::{Conversations, entry_text};
 use crate::model::{ConversationId, EntryId, EntryKind};
 use crate::session::Session;
 use crate::tr;
 
-/// The maximum number of notes held until the first conversation opens.
-const EARLY_MAX: usize = 8;
+/// The maximum number of notes that wait until a conversation is active. Further ones are dropped.
+const EARLY_NOTES_MAX: usize = 8;
 
 impl Conversations {
+    /// Shows the error for a room's command that was used in a direct conversation.
     pub(crate) fn show_needs_room(&mut self, active: ConversationId, session: &Session) {
         let text = tr!(
             "view-needs-room",
@@ -21,42 +28,44 @@ impl Conversations {
         self.show_note(active, EntryKind::Error, text, session);
     }
 
-    /// Removes local responses and errors from the timeline. Messages stay.
+    /// Removes the informational and error notes from a conversation's timeline. Messages stay.
     pub(crate) fn clear_notes(&mut self, active: ConversationId) {
         let Some(conversation) = self.listed.get_mut(&active) else { return };
-        let notes = conversation.timeline.newest_first();
-        let notes = notes.filter(|entry| matches!(entry.kind, EntryKind::Info | EntryKind::Error));
-        let notes: Vec<EntryId> = notes.map(|entry| entry.id).collect();
-        for line in notes {
-            conversation.timeline.remove(line);
+        let note_ids: Vec<EntryId> = conversation
+            .timeline
+            .newest_first()
+            .filter(|entry| matches!(entry.kind, EntryKind::Info | EntryKind::Error))
+            .map(|entry| entry.id)
+            .collect();
+        for id in note_ids {
+            conversation.timeline.remove(id);
         }
     }
 
-    /// Applies a room's new name and announces it there, if the room is open.
+    /// Applies the name that a server reports for a room, and announces it there. Does nothing
+    /// unless the room is open and had another name.
     pub(crate) fn on_room_renamed(&mut self, conv: ConversationId, name: &str, session: &Session) {
-        let known = self.listed.get_mut(&conv).filter(|c| c.status == ConversationStatus::Open);
-        let Some(known) =
-            known.filter(|c| matches!(conv, ConversationId::Room(_)) && c.name != name)
-        else {
+        let Some(conversation) = self.listed.get_mut(&conv) else { return };
+        let is_open_room = matches!(conv, ConversationId::Room(_))
+            && conversation.status == ConversationStatus::Open;
+        if !is_open_room || conversation.name == name {
             return;
-        };
+        }
 
-        let before = std::mem::replace(&mut known.name, name.to_owned());
-        self.show_note(
-            conv,
-            EntryKind::Info,
-            tr!("view-room-renamed", "{before} was renamed to {name}.", before, name),
-            session,
-        );
+        let before = std::mem::replace(&mut conversation.name, name.to_owned());
+        let text = tr!("view-room-renamed", "{before} was renamed to {name}.", before, name);
+        self.show_note(conv, EntryKind::Info, text, session);
     }
 
+    /// Moves the notes that were waiting for an active conversation into `conv`.
     pub(crate) fn show_early_notes(&mut self, conv: ConversationId, session: &Session) {
         for (kind, text) in std::mem::take(&mut self.early_notes) {
             self.show_note(conv, kind, text, session);
         }
     }
 
-    /// Adds a local note to a conversation.
+    /// Adds a note to a conversation. While the view is collecting errors to show them in a prompt,
+    /// an error goes there instead.
     pub(crate) fn show_note(
         &mut self,
         conv: ConversationId,
@@ -67,10 +76,12 @@ impl Conversations {
         if kind == EntryKind::Error
             && let Some(errors) = &mut self.diverted_errors
         {
-            return errors.push(text);
+            errors.push(text);
+            return;
         }
 
-        // The answer to a link can arrive before the first conversation is chosen.
+        // A response, such as that to an invitation link, can arrive before any conversation is
+        // active. The note then waits for one.
         if self.active.is_none() && !self.listed.contains_key(&conv) {
             return self.show_in_active(kind, text, session);
         }
@@ -82,15 +93,17 @@ impl Conversations {
         self.changed = true;
     }
 
+    /// Adds a note to the active conversation, or keeps it until there is one.
     pub(crate) fn show_in_active(&mut self, kind: EntryKind, text: String, session: &Session) {
         match self.active {
             Some(active) => self.show_note(active, kind, text, session),
-            None if self.early_notes.len() < EARLY_MAX => self.early_notes.push((kind, text)),
+            None if self.early_notes.len() < EARLY_NOTES_MAX => self.early_notes.push((kind, text)),
             None => {}
         }
     }
 
-    /// Shows an error that quotes what the user wrote. It stays when the timeline jumps.
+    /// Shows an error that quotes the only copy of something that the user wrote. Unlike other
+    /// notes, it stays when the user jumps to another part of the history.
     pub(crate) fn show_unsaved_text(&mut self, text: String, session: &Session) {
         let id = self.next_entry_id();
         let Some(conversation) = self.active_mut() else {
@@ -100,12 +113,10 @@ impl Conversations {
         conversation.timeline.note(RawEntry { has_unsaved_text: true, ..note });
     }
 
-    /// Shows a nickname change where that user is visible.
-    pub(crate) fn on_nick_changed(
-        &mut self,
-        line: &chatty_protocol::session::Line,
-        entry: RawEntry,
-    ) {
+    /// Handles a nickname change: renames the direct conversation with that user, and shows the
+    /// change in the active conversation if they take part in it. `line` is the event, and `entry`
+    /// describes it.
+    pub(crate) fn on_nick_changed(&mut self, line: &Line, entry: RawEntry) {
         let account = line.event.actor;
         // If the servers list the conversation, use their name for it: this event may be late and
         // carry an older one.
@@ -116,11 +127,12 @@ impl Conversations {
             conversation.name = body.nick;
         }
 
-        let is_there =
-            |c: &Conversation| c.members.people.iter().any(|person| person.account == account);
         let Some(active) = self.active else { return };
         let Some(conversation) = self.listed.get_mut(&active) else { return };
-        if active == ConversationId::Person(account) || is_there(conversation) {
+        let takes_part = active == ConversationId::Person(account)
+            || conversation.members.people.iter().any(|member| member.account == account);
+        if takes_part {
+            // The event belongs to no room, so it is shown as a note, which has no key.
             conversation.timeline.note(RawEntry { key: None, mid: None, ..entry });
         }
     }

@@ -20,16 +20,17 @@ const OPEN_MAX: usize = 32;
 
 impl Conversations {
     /// Tries again to open a conversation that a slow server has not opened, if it is still active.
-    /// Without a server this does nothing, because the next one is asked once it has sent the
-    /// conversation list.
+    /// Without a server this does nothing, because the active conversation is opened anyway once
+    /// the next server has sent the conversation list.
     pub(crate) fn retry_open(&mut self, conv: ConversationId, session: &mut Session) {
         if self.active == Some(conv) && session.client().server().is_some() {
             self.open(conv, session);
         }
     }
 
-    /// Trims a conversation that is no longer active. A room that the user was removed from is
-    /// dropped, because it was listed only to show them why.
+    /// Frees what a conversation no longer needs when the user switches away from it. Most of its
+    /// entries are evicted. A room that the user was removed from is dropped entirely, because it
+    /// was listed only to show them why.
     ///
     /// `lowest_on_screen` is the last entry that the front end was showing.
     pub(crate) fn shrink(&mut self, conv: ConversationId, lowest_on_screen: Option<EntryId>) {
@@ -38,12 +39,14 @@ impl Conversations {
 
         // The entries around the scroll position stay, so that a front end can return to it.
         let entries_below = match lowest_on_screen {
+            // An empty window that ends at this entry just counts the entries after it.
             Some(id) => conversation.timeline.window(0, Some(id), |_| true).newer,
             None => 0,
         };
         conversation.entries_max = (entries_below + INACTIVE_ENTRIES_MAX).min(ACTIVE_ENTRIES_MAX);
         conversation.timeline.trim(conversation.entries_max, KeepEnd::Newest);
 
+        // The sidebar marks a group without messages as new until the user has visited it.
         if let ConversationId::Room(room) = conv
             && conversation.is_empty_group()
             && self.opened_groups.len() < CONVERSATIONS_MAX
@@ -52,15 +55,18 @@ impl Conversations {
         }
 
         let is_removed = matches!(conversation.status, ConversationStatus::Removed(_));
-        if is_removed && conversation.listed_at.is_none() && !is_used {
+        let is_listed_by_servers = conversation.listed_at.is_some();
+        if is_removed && !is_listed_by_servers && !is_used {
             self.listed.remove(&conv);
         }
     }
 
-    /// Requests a conversation's entries, if they are not loaded yet.
+    /// Opens a conversation that is only listed, by requesting its newest entries. For a room, the
+    /// request also subscribes to live events. Direct messages arrive without a subscription.
     pub(crate) fn open(&mut self, conv: ConversationId, session: &mut Session) {
         let Some(conversation) = self.listed.get_mut(&conv) else { return };
-        // The active conversation opens once a server has sent the list.
+        // While offline, nothing is requested. The active conversation is opened again once a
+        // server has sent the conversation list.
         if conversation.status != ConversationStatus::Listed || session.is_offline() {
             return;
         }
@@ -78,8 +84,10 @@ impl Conversations {
         }
     }
 
-    /// Closes the least recently active rooms over the limit.
+    /// Closes the least recently visited rooms, until at most [`OPEN_MAX`] are open. The user stays
+    /// a member of them.
     pub(crate) fn close_idle(&mut self, session: &mut Session) {
+        // The open rooms other than the active one, sorted by their last visit.
         let mut idle: Vec<(u64, ConversationId)> = Vec::new();
         for (conv, conversation) in &self.listed {
             let is_open_room = matches!(conv, ConversationId::Room(_))
@@ -107,12 +115,13 @@ impl Conversations {
         }
     }
 
-    /// Returning to a room before the leave completes joins it again. The response to the leave is
-    /// ignored.
+    /// Handles the user returning to a room while their request to leave it is pending. That
+    /// request's response will be ignored. The room counts as left, so that the caller joins it
+    /// again.
     pub(crate) fn stop_leaving(&mut self, conv: ConversationId, session: &mut Session) {
-        if session.ignore_leave(conv)
-            && let Some(conversation) = self.listed.get_mut(&conv)
-        {
+        let was_leaving = session.ignore_leave(conv);
+        if was_leaving && let Some(conversation) = self.listed.get_mut(&conv) {
+            // There is no reason to show, because the room is joined again at once.
             conversation.status = ConversationStatus::Removed(String::new());
         }
     }

@@ -1,4 +1,12 @@
-//! Which conversation each outgoing message belongs to, until it is replicated or has failed.
+//! Tracks the user's messages from when they are sent until they are replicated or have failed.
+//!
+//! The client state machine has the queue that actually sends them, and reports each message's
+//! progress by its [`Ticket`]. The [`Outbox`] here is the view's side of that queue: it says which
+//! conversation a ticket belongs to.
+//!
+//! A message can fail when its timeline no longer has it. The outbox therefore keeps what is needed
+//! to tell the user: a copy of each stored message, and the text of each *orphaned* one, whose
+//! conversation was removed from the list.
 
 use std::collections::BTreeMap;
 
@@ -10,18 +18,22 @@ use crate::conversations::state::Conversation;
 use crate::conversations::timeline::RawEntry;
 use crate::model::ConversationId;
 
-/// The outgoing messages, by the ticket in the client's events.
+/// The messages that are not replicated yet, by the ticket in the client's events.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Outbox {
+    /// The conversation of each message.
     pending: BTreeMap<Ticket, ConversationId>,
-    /// Copies of the messages that only one server has. They can still fail, after their timeline has evicted them.
+    /// Copies of the messages that are stored but not replicated. Such a message can still fail,
+    /// possibly after its timeline has evicted it.
     stored: BTreeMap<Ticket, RawEntry>,
-    /// Messages whose conversation was closed, as its name, a colon and the text.
+    /// The orphaned messages, each as `"conversation name: text"` for an error message.
     orphaned: Vec<(Ticket, String)>,
+    /// The number of messages that failed because the session ended.
     abandoned: usize,
 }
 
 impl Outbox {
+    /// The ticket and the conversation of each message, oldest first.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Ticket, ConversationId)> {
         self.pending.iter().map(|(ticket, conv)| (*ticket, *conv))
     }
@@ -39,11 +51,13 @@ impl Outbox {
         self.pending.insert(ticket, conv);
     }
 
+    /// Forgets a message that the user has cancelled before it was sent.
     pub(crate) fn withdraw(&mut self, ticket: Ticket) {
         self.pending.remove(&ticket);
     }
 
-    /// Records a message's progress, and returns its conversation.
+    /// Records that a message is stored or replicated, and forgets it in the latter case. Returns
+    /// its conversation, or `None` if the ticket is unknown.
     pub(crate) fn acknowledge(&mut self, message: &MessageState) -> Option<ConversationId> {
         if message.level == Level::Stored {
             return self.pending.get(&message.ticket).copied();
@@ -59,14 +73,18 @@ impl Outbox {
         self.stored.insert(ticket, entry);
     }
 
+    /// Removes and returns the copy that [`Self::keep_stored`] kept.
     pub(crate) fn take_stored(&mut self, ticket: Ticket) -> Option<RawEntry> {
         self.stored.remove(&ticket)
     }
 
-    /// Records a failure, and returns the conversation if the ticket is a message's.
+    /// Records that a request has failed. Returns the message's conversation, or `None` if the
+    /// ticket is not that of a message.
     pub(crate) fn fail(&mut self, ticket: Ticket, failure: &Failure) -> Option<ConversationId> {
         let conv = self.pending.remove(&ticket)?;
-        self.abandoned += usize::from(*failure == Failure::Ended);
+        if *failure == Failure::Ended {
+            self.abandoned += 1;
+        }
         Some(conv)
     }
 
@@ -78,20 +96,25 @@ impl Outbox {
         moved
     }
 
-    /// Remembers the messages of a conversation that was closed.
+    /// Keeps the text of each pending message of a conversation that was removed from the list.
     pub(super) fn orphan(&mut self, conv: ConversationId, mut conversation: Conversation) {
-        for (ticket, _) in self.pending.iter().filter(|(_, of)| **of == conv) {
+        for (ticket, _) in self.pending.iter().filter(|(_, sent_to)| **sent_to == conv) {
             let stored = self.stored.remove(ticket);
-            if let Some(entry) = conversation.timeline.take_outgoing(*ticket).or(stored) {
-                let text = entry.labelled(&entry_text::as_typed(entry.kind, &entry.text));
-                self.orphaned.push((*ticket, format!("{}: {text}", conversation.name)));
-            }
+            let outgoing = conversation.timeline.take_outgoing(*ticket);
+            let Some(entry) = outgoing.or(stored) else { continue };
+
+            let typed = entry_text::as_typed(entry.kind, &entry.text);
+            let text = entry.labelled(&typed);
+            self.orphaned.push((*ticket, format!("{}: {text}", conversation.name)));
         }
     }
 
+    /// Removes an orphaned message, and returns its conversation's name and its text, joined by a
+    /// colon.
     pub(crate) fn take_orphaned(&mut self, ticket: Ticket) -> Option<String> {
-        let at = self.orphaned.iter().position(|(of, _)| *of == ticket)?;
-        Some(self.orphaned.swap_remove(at).1)
+        let index = self.orphaned.iter().position(|(orphan, _)| *orphan == ticket)?;
+        let (_, name_and_text) = self.orphaned.swap_remove(index);
+        Some(name_and_text)
     }
 
     pub(super) fn clear(&mut self) {

@@ -1,25 +1,33 @@
-//! Which of a conversation's messages may have changed unnoticed.
+//! Tracks which of a conversation's loaded messages are *stale*: they may have been edited, deleted
+//! or reacted to without this client hearing of it, for example while the room was not open.
+//!
+//! This module only holds the sets. The refresher (`messages/refresh.rs`) *checks* a conversation
+//! in the background: it drops the messages that are no longer loaded from the sets, and reads the
+//! stale ones from a server again.
 
 use std::collections::BTreeSet;
 
 use chatty_protocol::types::message::MessageRef;
 
-/// Which of a conversation's messages may be outdated. Each check drops those that it no longer holds.
+/// The stale messages of one conversation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Staleness {
-    /// Whether all are that it holds at the next check.
+    /// Whether the next check must treat every loaded message as stale.
     pub(crate) is_all: bool,
+    /// The stale messages that are still to be read again.
     pub(crate) messages: BTreeSet<MessageRef>,
-    /// Those that the current server lacks. It sends them if it gets them, and the next server is asked again.
+    /// The messages that were requested but that the current server lacks. That server sends them
+    /// by itself if it gets them, so only the next server is asked again.
     pub(crate) unanswered: BTreeSet<MessageRef>,
 }
 
 impl Staleness {
+    /// Marks a message as stale.
     pub(crate) fn insert(&mut self, message: MessageRef) {
         self.messages.insert(message);
     }
 
-    /// Records that the server has sent a message's current state.
+    /// Removes a message from both sets, because a server has answered for it.
     pub(crate) fn settle(&mut self, message: MessageRef) {
         self.messages.remove(&message);
         self.unanswered.remove(&message);

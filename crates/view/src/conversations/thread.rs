@@ -1,4 +1,11 @@
-//! The open thread: a second timeline, which holds only the replies that follow from one message.
+//! The state of the thread that the user has open in a conversation.
+//!
+//! A *thread* is a message, its *root*, with all the replies that follow from it. The open thread
+//! has a timeline of its own, which holds only the replies.
+//!
+//! A thread opens at its first unread reply, or at the reply that a link leads to. Getting there
+//! can take several requests, and [`ThreadPosition`] records the progress. `position_thread` in
+//! `attention/threads.rs` takes the steps.
 
 use chatty_protocol::time::Key;
 use chatty_protocol::types::message::MessageRef;
@@ -13,19 +20,23 @@ pub(crate) const REPLIES_MAX: usize = 1000;
 /// The thread that the user has open.
 #[derive(Clone, Debug)]
 pub(crate) struct OpenThread {
+    /// The thread's first message.
     pub(crate) root: MessageRef,
     pub(crate) replies: Timeline,
-    /// Whether its newest page must be read again, because replies may have been missed.
+    /// Whether the newest page of replies must be read again, because some may have been missed.
     pub(crate) is_stale: bool,
-    /// The notes after this entry answer what was last submitted in the thread's composer.
+    /// The conversation's notes with a later ID than this are also shown in the thread, because
+    /// they respond to what the user last did there, such as a command. `None` until they have done
+    /// something.
     pub(crate) notes_after: Option<EntryId>,
-    /// Whether the next reply from its composer also appears in the conversation's timeline.
+    /// Whether the next reply from the thread's composer also appears in the conversation's
+    /// timeline.
     pub(crate) also_sends_to_room: bool,
     pub(crate) position: ThreadPosition,
 }
 
 impl OpenThread {
-    /// Whether it shows this entry.
+    /// Whether an entry is the thread's root or one of its loaded replies.
     pub(crate) fn has(&self, entry: &RawEntry) -> bool {
         entry.message() == Some(self.root) || self.replies.get(entry.id).is_some()
     }
@@ -43,27 +54,30 @@ impl Conversation {
     }
 }
 
-/// Where the open thread is scrolled to.
+/// Where the open thread should be scrolled to, and how far it has got.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ThreadPosition {
     pub(crate) stage: Stage,
-    /// The first reply that was unread when it was opened.
+    /// The key of the first reply that was unread when the thread was opened.
     pub(crate) divider: Option<Key>,
+    /// The reply that the front end should scroll to, once it has been found.
     pub(crate) focus: Option<Focus>,
 }
 
+/// A step on the way to the reply at which a thread opens.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum Stage {
-    /// It has just been opened.
+    /// The thread has just been opened, and no step has been taken.
     #[default]
     Opened,
-    /// Waiting for its summary, which names the first unread reply.
+    /// Waiting for a server's summary of the thread, which names the first unread reply.
     Summary,
-    /// Loading replies back to the divider.
+    /// Loading older replies until the first unread one is among them.
     FirstUnread,
-    /// Loading replies back to this one.
+    /// Loading older replies until this one, which the user has jumped to, is among them.
     Reply(Box<RawEntry>),
-    /// Waiting for the front end to show the focus.
+    /// Waiting for the front end to scroll to [`ThreadPosition::focus`].
     Scrolling,
+    /// Done. From now on only the user scrolls the thread.
     Settled,
 }
