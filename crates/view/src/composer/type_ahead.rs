@@ -124,9 +124,10 @@ impl Composer {
 
     /// Takes the input that was waiting for this request's response.
     pub(crate) fn take_ahead(&mut self, ticket: Ticket) -> Option<TypeAhead> {
-        self.type_ahead.take_if(
-            |ahead| matches!(ahead.awaits, Awaits::Lookup { ticket: awaited, .. } if awaited == ticket),
-        )
+        self.type_ahead.take_if(|ahead| match ahead.awaits {
+            Awaits::Lookup { ticket: awaited, .. } => awaited == ticket,
+            Awaits::Login(_) => false,
+        })
     }
 
     /// Appends a text to the draft, on a new line. A command with a password replaces the draft
