@@ -1,7 +1,13 @@
-//! State that survives a restart: drafts, the active conversation, and names to show until a server
-//! sends them.
+//! The part of the view's state that survives a restart: drafts, the active conversation, and names
+//! to show until a server sends them.
 //!
-//! Unacknowledged messages are stored by the client state machine, in its journal.
+//! The front end stores the encoded state when the view gives it an `Output::Keep`, and passes it
+//! back in `Config::kept` at the next start. Unacknowledged messages are not in here: the client
+//! state machine stores those in its journal.
+//!
+//! The encoding is a version byte, followed by the fields in postcard format. Each release appends
+//! its new fields at the end. So an older release ignores the bytes that it doesn't know, and a
+//! newer one uses defaults for the fields that are missing.
 
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::flags::FlagChange;
@@ -12,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::model::ConversationId;
 use crate::thread_drafts::ThreadDrafts;
 
-/// The first byte of the saved state. Any other value means another version, which is ignored.
+/// The first byte of the encoded state. State that starts with any other byte is ignored.
 const VERSION: u8 = 1;
 
 /// The view's state between runs.
@@ -20,25 +26,28 @@ const VERSION: u8 = 1;
 pub(crate) struct SavedState {
     /// The active conversation and its name.
     pub(crate) active: Option<(ConversationId, String)>,
-    /// Each draft, after its conversation and that conversation's name.
+    /// Each draft as its conversation, the conversation's name, and the text.
     pub(crate) drafts: Vec<(ConversationId, String, String)>,
-    /// See [`SavedNames`].
+    /// The names to use until a server sends them.
     pub(crate) names: SavedNames,
-    /// Direct conversations that the user closed. Earlier releases do not write this either.
+    /// The direct conversations that the user has closed, by the other user's account.
     pub(crate) closed_directs: Vec<AccountId>,
-    /// Groups without messages that the user has opened. Earlier releases neither write nor read this.
+    /// The groups without messages that the user has opened, so that they no longer count as new.
     pub(crate) opened_groups: Vec<RoomId>,
-    /// The replies that are being written. Absent up to 0.2.0.
+    /// The replies that are being written. Releases up to 0.2.0 don't save them.
     pub(crate) replies: Vec<SavedReplies>,
-    /// Group conversations that the user closed. Absent up to 0.3.0, like the next.
+    /// The group conversations that the user has closed. Releases up to 0.3.0 save neither this nor
+    /// `flags`.
     pub(crate) closed_groups: Vec<RoomId>,
-    /// What the user saved, followed or marked, and no server has accepted.
+    /// The user's changes to their flags that no server has accepted yet, such as saving a message.
     pub(crate) flags: Vec<(RoomId, FlagChange)>,
-    /// Absent up to 0.4.0, like the next two.
+    /// The messages that a server has refused. Releases up to 0.4.0 save none of the fields from
+    /// here on.
     pub(crate) refused: Vec<RefusedMessage>,
-    /// The conversations whose drafts are urgent.
+    /// The conversations whose drafts will be sent as urgent messages.
     pub(crate) urgent: Vec<SavedConversationId>,
-    /// The due reminders that have had their notification, each with its time.
+    /// The due reminders that the user has been notified of, each as its message and the Unix
+    /// millisecond at which it was due.
     pub(crate) notified_reminders: Vec<(Identity, u64)>,
 }
 
@@ -46,19 +55,27 @@ pub(crate) struct SavedState {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RefusedMessage {
     pub(crate) conversation: SavedConversationId,
+    /// The conversation's name.
     pub(crate) name: String,
+    /// Whether the room's ID came from a server, and was not guessed from its name.
     pub(crate) has_its_id: bool,
+    /// The user's account and nickname.
     pub(crate) author: (AccountId, String),
     pub(crate) text: String,
-    /// Whether it is ordinary text, even if it looks like a poll or a forward.
+    /// Whether the message is ordinary text, even if it looks like a poll or a forward.
     pub(crate) is_text: bool,
     pub(crate) reply: Option<Reply>,
+    /// Whether the message is a reply that appears only in its thread, and not in the room.
     pub(crate) is_thread_only: bool,
     pub(crate) is_urgent: bool,
+    /// The message's time in the timeline, in Unix milliseconds.
     pub(crate) time_ms: u64,
+    /// Why the message was refused, in the user's language.
     pub(crate) reason: String,
-    /// Whether no server has accepted it. Otherwise it may still appear, under this ID.
+    /// Whether it is certain that no server has accepted the message. If not, an earlier server may
+    /// have, and the message may still appear.
     pub(crate) is_certain: bool,
+    /// The message's ID, by which it is recognised if it does appear.
     pub(crate) mid: Option<Mid>,
 }
 
@@ -66,31 +83,33 @@ pub(crate) struct RefusedMessage {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SavedReplies {
     pub(crate) conversation: SavedConversationId,
+    /// The conversation's name.
     pub(crate) name: String,
     pub(crate) reply: Option<Reply>,
     pub(crate) threads: ThreadDrafts,
 }
 
-/// Names needed to display and send messages when starting offline. They follow the original
-/// fields, so earlier releases neither read nor write them.
+/// The names that are needed to show and send messages when the view starts offline.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SavedNames {
     /// The user's last nickname.
     pub(crate) me: String,
-    /// The names of the most recent direct conversation partners.
+    /// The accounts and nicknames of the other users in the most recent direct conversations.
     pub(crate) people: Vec<(AccountId, String)>,
     /// Rooms whose IDs came from a server and were not guessed from their names.
     pub(crate) rooms: Vec<RoomId>,
 }
 
+/// A [`ConversationId`] in the form in which it is saved.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum SavedConversationId {
     Room(RoomId),
     Person(AccountId),
 }
 
+/// The fields of [`SavedState`] that every release saves. They follow the version byte.
 #[derive(Serialize, Deserialize)]
-struct SavedDrafts {
+struct OriginalFields {
     active: Option<(SavedConversationId, String)>,
     drafts: Vec<(SavedConversationId, String, String)>,
 }
@@ -105,8 +124,8 @@ impl From<ConversationId> for SavedConversationId {
 }
 
 impl From<SavedConversationId> for ConversationId {
-    fn from(of: SavedConversationId) -> Self {
-        match of {
+    fn from(saved: SavedConversationId) -> Self {
+        match saved {
             SavedConversationId::Room(room) => Self::Room(room),
             SavedConversationId::Person(account) => Self::Person(account),
         }
@@ -117,10 +136,12 @@ impl SavedState {
     /// Decodes the output of [`Self::write`]. Anything else yields the empty state.
     pub(crate) fn read(bytes: &[u8]) -> Self {
         let Some((&VERSION, body)) = bytes.split_first() else { return Self::default() };
-        let Ok((SavedDrafts { active, drafts }, rest)) = postcard::take_from_bytes(body) else {
+        let Ok((OriginalFields { active, drafts }, rest)) = postcard::take_from_bytes(body) else {
             return Self::default();
         };
 
+        // Read the later fields in the order in which `write` appends them. Once a read fails,
+        // `rest` is empty, so all further fields get their defaults too.
         let (names, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let (closed_directs, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let (opened_groups, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
@@ -128,6 +149,7 @@ impl SavedState {
         let ((closed_groups, flags), rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let ((refused, urgent), rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let notified_reminders = postcard::from_bytes(rest).unwrap_or_default();
+
         Self {
             active: active.map(|(conv, name)| (conv.into(), name)),
             drafts: drafts
@@ -146,13 +168,14 @@ impl SavedState {
         }
     }
 
+    /// Encodes the state. A new field must be appended last, both here and in [`Self::read`].
     pub(crate) fn write(self) -> Vec<u8> {
         let active = self.active.map(|(conv, name)| (conv.into(), name));
         let drafts = self.drafts.into_iter().map(|(conv, name, text)| (conv.into(), name, text));
-        let written = SavedDrafts { active, drafts: drafts.collect() };
+        let original = OriginalFields { active, drafts: drafts.collect() };
         chatty_protocol::types::to_bytes(&(
             VERSION,
-            written,
+            original,
             self.names,
             self.closed_directs,
             self.opened_groups,
@@ -193,17 +216,17 @@ mod tests {
     #[test]
     fn format_is_compatible_with_older_releases() {
         let active = Some((SavedConversationId::Room(RoomId::new(1)), "deck".to_owned()));
-        let written = SavedDrafts { active, drafts: vec![] };
-        let old = postcard::to_extend(&written, vec![VERSION]).unwrap();
-        let saved = SavedState::read(&old);
+        let original = OriginalFields { active, drafts: vec![] };
+        let old_bytes = postcard::to_extend(&original, vec![VERSION]).unwrap();
+        let saved = SavedState::read(&old_bytes);
         assert_eq!(saved.active, Some((ConversationId::Room(RoomId::new(1)), "deck".into())));
-        assert!(saved.write().starts_with(&old));
+        assert!(saved.write().starts_with(&old_bytes));
     }
 
     #[test]
     fn undecodable_state_is_empty() {
-        let good = SavedState::default().write();
-        for bytes in [&[][..], &[9, 0, 0], &good[..1], b"\x01\xff\xff\xff\xff"] {
+        let valid = SavedState::default().write();
+        for bytes in [&[][..], &[9, 0, 0], &valid[..1], b"\x01\xff\xff\xff\xff"] {
             assert_eq!(SavedState::read(bytes), SavedState::default(), "{bytes:?}");
         }
     }
