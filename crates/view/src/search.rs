@@ -1,5 +1,12 @@
-//! Message search. This module sends the user's query, collects the pages of hits, and keeps the
-//! hits current when messages are edited or deleted. Each hit shows an excerpt around its match.
+//! Message search. [`Searcher`] sends the user's query to the server and collects the *hits*, which
+//! are the messages that match. They arrive in pages, newest first. The `query` module parses the
+//! filters in a query.
+//!
+//! A server answers each request twice: first with an update that holds a page of hits, and then
+//! with the response that ends the request.
+//!
+//! Each hit is shown as an *excerpt* of its message around the first match. When a message is
+//! edited or deleted, its hit is updated or removed here, without another search.
 
 mod query;
 
@@ -21,13 +28,13 @@ use crate::model::{ConversationId, EntryId, RequestStatus, SearchMatch, SearchSt
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
 use crate::requests::messages::MessageRequest;
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 use crate::text::plain;
 use crate::translation::translate;
 
-/// The maximum number of hits of one search. Filters narrow it down further.
+/// No further page is loaded once a search has this many hits. The user can narrow it with filters.
 const HITS_MAX: usize = 1000;
-/// The length of an excerpt, in characters.
+/// The maximum length of an excerpt, in characters.
 const EXCERPT_CHARS: usize = 200;
 /// About how many characters of an excerpt precede the first match.
 const LEAD_CHARS: usize = 40;
@@ -36,30 +43,38 @@ const LEAD_CHARS: usize = 40;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Searcher {
     open: Option<OpenSearch>,
-    /// The user's time zone, for the dates in a query.
+    /// How far the user's time zone is ahead of UTC. It applies to the dates in a query.
     utc_offset_minutes: i32,
 }
 
 /// The search that the user has open.
 #[derive(Clone, Debug, Default)]
 struct OpenSearch {
+    /// The query as the user typed it, with its filters.
     query: String,
+    /// The latest request, which is sent again with another position for each page.
     request: Search,
-    /// The latest request. Its number is also the search's ID.
+    /// The latest request's ticket. Its number is also that request's `id`, which the results
+    /// repeat.
     ticket: Ticket,
+    /// The status of the latest request, or the error in the query.
     status: RequestStatus,
     hits: Vec<Hit>,
     /// Where the next page of hits starts, if there is one to load.
     next: Option<Key>,
+    /// Whether the server has said, for any page, that it did not search all history.
     is_incomplete: bool,
 }
 
+/// A message that matches the search.
 #[derive(Clone, Debug)]
 struct Hit {
     message: Identity,
+    /// A copy of the message, to which edits are applied.
     entry: RawEntry,
-    /// The parts of its text that matched, to find them again after an edit.
-    words: Vec<String>,
+    /// The parts of the message's text that matched, so that they can be found again after an edit.
+    matched_words: Vec<String>,
+    /// The hit as the front end shows it.
     shown: SearchMatch,
 }
 
@@ -76,6 +91,8 @@ impl Searcher {
         self.open = None;
     }
 
+    /// Replaces the open search by one for `query`. A blank query closes the search, and an invalid
+    /// one is shown as a failed search.
     pub(crate) fn start(
         &mut self,
         query: &str,
@@ -83,10 +100,16 @@ impl Searcher {
         session: &mut Session,
     ) {
         let query = query.trim();
+        if query.is_empty() {
+            self.open = None;
+            return;
+        }
+
         let mut search = OpenSearch { query: query.to_owned(), ..OpenSearch::default() };
         match query::parse(query, self.utc_offset_minutes) {
-            _ if query.is_empty() => self.open = None,
             Ok(mut request) => {
+                // If `in:` names a room that the view knows, refer to it in a way that keeps the
+                // server from choosing another room with the same name.
                 if let Some(Target::Room(name)) = &mut request.within
                     && let conv @ ConversationId::Room(room) = conversations.room_named(name)
                     && let Some(conversation) = conversations.get(&conv)
@@ -98,13 +121,14 @@ impl Searcher {
                 self.open = Some(search);
                 self.request_hits(None, session);
             }
-            Err(problem) => {
-                search.status = RequestStatus::Failed(problem);
+            Err(error) => {
+                search.status = RequestStatus::Failed(error);
                 self.open = Some(search);
             }
         }
     }
 
+    /// Requests the next page of hits, if there is one and no request is pending.
     pub(crate) fn load_more(&mut self, session: &mut Session) {
         if let Some(search) = &self.open
             && search.status != RequestStatus::Pending
@@ -123,6 +147,7 @@ impl Searcher {
         }
     }
 
+    /// Requests the open search's hits before a key, or its first page if `before` is `None`.
     fn request_hits(&mut self, before: Option<Key>, session: &mut Session) {
         let ticket = session.next_ticket();
         let Some(search) = &mut self.open else { return };
@@ -131,9 +156,10 @@ impl Searcher {
         search.request.id = ticket.0;
         search.request.before = before;
         let purpose = RequestPurpose::Messages(MessageRequest::Search);
-        session.request_feature(ConversationId::default(), purpose, &search.request);
+        session.request_feature(NO_CONVERSATION, purpose, &search.request);
     }
 
+    /// Handles a page of hits. It is ignored unless it answers the open search's latest request.
     pub(crate) fn on_results(
         &mut self,
         results: SearchResults,
@@ -144,7 +170,7 @@ impl Searcher {
         let hits: Vec<Hit> = results
             .hits
             .into_iter()
-            .filter_map(|hit| hit_of(hit, messages, conversations, session))
+            .filter_map(|hit| prepare_hit(hit, messages, conversations, session))
             .collect();
         let search = self.open.as_mut().filter(|search| search.ticket.0 == results.id);
         let Some(search) = search else { return };
@@ -162,34 +188,39 @@ impl Searcher {
             }
         }
         search.is_incomplete |= !results.is_complete;
-        search.next = results.next.filter(|_| search.hits.len() < HITS_MAX);
+        search.next = if search.hits.len() < HITS_MAX { results.next } else { None };
     }
 
+    /// Handles the response that ends a request. `failure` is `None` after a success.
     pub(crate) fn on_done(&mut self, ticket: Ticket, failure: Option<&Failure>) {
         if let Some(search) = self.open.as_mut().filter(|search| search.ticket == ticket) {
             search.status = match failure {
                 None => RequestStatus::Done,
-                Some(reason) => RequestStatus::Failed(translate(&reason)),
+                Some(failure) => RequestStatus::Failed(translate(failure)),
             };
         }
     }
 
-    /// Applies an edit to a hit, which disappears if nothing that matched is left. Returns whether
-    /// a hit was affected.
+    /// Applies a message's latest edit to its hit. The hit is removed if none of the words that
+    /// matched is left. Returns whether a hit was changed or removed.
     pub(crate) fn update_hit(&mut self, message: Identity, annotations: &Annotations) -> bool {
         let (Some(search), Some(edit)) = (&mut self.open, &annotations.edit) else {
             return false;
         };
 
+        // A later edit has a greater ID. A hit without an edit has `None`, which is less than any.
         let is_outdated = |hit: &Hit| hit.message == message && hit.entry.edit < Some(edit.mid);
-        let Some(at) = search.hits.iter().position(is_outdated) else { return false };
-        let hit = &mut search.hits[at];
+        let Some(index) = search.hits.iter().position(is_outdated) else { return false };
+        let hit = &mut search.hits[index];
         hit.entry.annotate(annotations);
+
         let summary = hit.entry.summary();
-        let matches = find_words(&summary, &hit.words);
+        let matches = find_words(&summary, &hit.matched_words);
         hit.shown.excerpt = excerpt(&summary, &matches);
-        if matches.is_empty() && !hit.words.is_empty() {
-            search.hits.remove(at);
+
+        // A search with only filters has no words, so its hits stay whatever their text is.
+        if matches.is_empty() && !hit.matched_words.is_empty() {
+            search.hits.remove(index);
         }
         true
     }
@@ -206,6 +237,7 @@ impl Searcher {
         }
     }
 
+    /// The open search for the snapshot, without the messages of ignored users.
     pub(crate) fn render(&self, preferences: &Preferences) -> Option<SearchState> {
         let search = self.open.as_ref()?;
         let hits = search.hits.iter().filter(|hit| !preferences.is_ignored(hit.message.account));
@@ -220,7 +252,7 @@ impl Searcher {
 }
 
 /// Prepares a server's hit for display. Returns `None` if its message is deleted or can't be shown.
-fn hit_of(
+fn prepare_hit(
     SearchHit { line, room_name, matches, .. }: SearchHit,
     messages: &Messages,
     conversations: &Conversations,
@@ -228,16 +260,19 @@ fn hit_of(
 ) -> Option<Hit> {
     let message = line.identity().filter(|message| !messages.deleted().contains(message))?;
     let conversation = session.conversation_of(&line)?;
+    // The entry is never part of a timeline, so it needs no ID of its own.
     let entry = entry_text::entry(EntryId::default(), &line, None)?;
-    let text = line.event.text()?;
-    let mut words: Vec<_> =
-        matches.iter().filter_map(|range| Some(text.get(range.clone())?.to_owned())).collect();
-    words.sort();
-    words.dedup();
 
-    // The server's ranges refer to the message's text, so they don't fit a summary that differs.
+    let text = line.event.text()?;
+    let mut matched_words: Vec<_> =
+        matches.iter().filter_map(|range| Some(text.get(range.clone())?.to_owned())).collect();
+    matched_words.sort();
+    matched_words.dedup();
+
+    // The excerpt is cut from the message's summary. That can differ from its text, as it does for
+    // a poll or a file, and then the server's byte ranges don't apply.
     let summary = entry.summary();
-    let matches = if summary == text { matches } else { find_words(&summary, &words) };
+    let matches = if summary == text { matches } else { find_words(&summary, &matched_words) };
     let shown = SearchMatch {
         link: link::format(message),
         conversation,
@@ -246,10 +281,10 @@ fn hit_of(
         time_ms: line.event.wall_ms,
         excerpt: excerpt(&summary, &matches),
     };
-    Some(Hit { message, entry, words, shown })
+    Some(Hit { message, entry, matched_words, shown })
 }
 
-/// Where these words are in a text, in order.
+/// The byte ranges at which any of `words` occurs in `text`, sorted by their starts.
 fn find_words(text: &str, words: &[String]) -> Vec<Range<usize>> {
     let found = words.iter().flat_map(|word| text.match_indices(word.as_str()));
     let mut matches: Vec<_> = found.map(|(start, word)| start..start + word.len()).collect();
@@ -257,32 +292,49 @@ fn find_words(text: &str, words: &[String]) -> Vec<Range<usize>> {
     matches
 }
 
-/// The part of a text around its first match. Ranges that overlap or don't fit the text are
-/// ignored.
+/// The part of `text` around its first match, on one line and with the matches highlighted.
+///
+/// `matches` are byte ranges, sorted by their starts. A range is ignored if it overlaps an earlier
+/// one, or is not a valid range of `text`.
 fn excerpt(text: &str, matches: &[Range<usize>]) -> Vec<TextSpan> {
     let matches = matches.iter().filter(|range| text.get((*range).clone()).is_some());
-    let first = matches.clone().next().map_or(0, |first| first.start);
-    let start = text[..first].char_indices().nth_back(LEAD_CHARS).map_or(0, |(at, _)| at);
-    let end =
-        text[start..].char_indices().nth(EXCERPT_CHARS).map_or(text.len(), |(at, _)| start + at);
+    let first_match_start = matches.clone().next().map_or(0, |range| range.start);
+    let Range { start, end } = excerpt_bounds(text, first_match_start);
 
     let one_line = |range: Range<usize>| plain(&text[range]).replace('\n', " ");
     let mut spans = Vec::new();
-    let mut at = start;
-    let mut ellipsis = if start > 0 { "…" } else { "" };
+    // The text before this byte offset is already in `spans`, or is left out.
+    let mut position = start;
+    let mut leading_ellipsis = if start > 0 { "…" } else { "" };
     for range in matches.take_while(|range| range.start < end) {
-        if at <= range.start {
-            let before = std::mem::take(&mut ellipsis).to_owned() + &one_line(at..range.start);
-            spans.push(TextSpan::Text(before));
-            at = range.end.min(end);
-            spans.push(TextSpan::Highlight(one_line(range.start..at)));
+        let overlaps_previous = range.start < position;
+        if overlaps_previous {
+            continue;
         }
+
+        let before_match = leading_ellipsis.to_owned() + &one_line(position..range.start);
+        spans.push(TextSpan::Text(before_match));
+        leading_ellipsis = "";
+
+        position = range.end.min(end);
+        spans.push(TextSpan::Highlight(one_line(range.start..position)));
     }
 
     let final_ellipsis = if end < text.len() { "…" } else { "" };
-    spans.push(TextSpan::Text(one_line(at..end) + final_ellipsis));
+    spans.push(TextSpan::Text(one_line(position..end) + final_ellipsis));
     spans.retain(|span| !span.to_plain().is_empty());
     spans
+}
+
+/// The byte range of `text` that an excerpt covers, given the byte offset of the first match. It
+/// starts about [`LEAD_CHARS`] characters before that match, and has up to [`EXCERPT_CHARS`].
+fn excerpt_bounds(text: &str, first_match_start: usize) -> Range<usize> {
+    let first_included = text[..first_match_start].char_indices().nth_back(LEAD_CHARS);
+    let start = first_included.map_or(0, |(offset, _)| offset);
+
+    let first_excluded = text[start..].char_indices().nth(EXCERPT_CHARS);
+    let end = first_excluded.map_or(text.len(), |(offset, _)| start + offset);
+    start..end
 }
 
 #[cfg(test)]
@@ -292,7 +344,8 @@ mod tests {
     #[test]
     fn excerpt_surrounds_the_first_match() {
         let text = format!("{}\nwinch {}", "ä".repeat(100), "ö".repeat(300));
-        // The second range overlaps the first, and the third starts inside a character.
+        // Only the first range counts. The second overlaps it, the third starts inside a character,
+        // and the fourth is beyond the end.
         let spans = excerpt(&text, &[201..206, 203..205, 208..211, 9000..9001]);
         let before = TextSpan::Text(format!("…{} ", "ä".repeat(40)));
         let after = TextSpan::Text(format!(" {}…", "ö".repeat(153)));

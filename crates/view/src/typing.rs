@@ -1,4 +1,10 @@
 //! Typing indicators: tells others that the user is typing, and shows who else is.
+//!
+//! A client repeats its announcement every few seconds while its user types. Nobody announces that
+//! they have stopped: an indicator ends when it expires, or when the typist's message arrives.
+//!
+//! An app uses the same update to show a *status*, a text that says what it is doing. A status
+//! lasts longer, and the app can end it by sending an empty one.
 
 use chatty_protocol::features::timeline::typing::{
     STATUS_LASTS, StartTyping, TYPING_LASTS, TYPING_REPEAT, Typing,
@@ -19,86 +25,106 @@ use crate::session::{Session, room_of};
 /// The maximum number of indicators in all conversations.
 const TYPISTS_MAX: usize = 256;
 
-/// Who is typing.
+/// Who is typing in any of the user's conversations.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Typists {
-    /// In the order in which they started.
+    /// The other users who are typing, in the order in which they started.
     others: Vec<Typist>,
-    /// Where and when the user's own typing was last announced.
-    announced: Option<(ConversationId, Time)>,
+    /// The latest announcement of the user's own typing.
+    last_announcement: Option<Announcement>,
 }
 
+/// Where and when the user's typing was announced.
+#[derive(Clone, Copy, Debug)]
+struct Announcement {
+    conv: ConversationId,
+    at: Time,
+}
+
+/// A user or an app whose indicator is shown in one conversation.
 #[derive(Clone, Debug)]
 struct Typist {
     conv: ConversationId,
     account: AccountId,
     nick: String,
+    /// What an app is doing, or `None` for ordinary typing.
     status: Option<String>,
-    until: Time,
+    expires_at: Time,
 }
 
 impl Typists {
+    /// When the next indicator expires.
     pub(crate) fn deadline(&self) -> Option<Time> {
-        self.others.iter().map(|typist| typist.until).min()
+        self.others.iter().map(|typist| typist.expires_at).min()
     }
 
-    /// Hides the indicators that have run out, and returns whether there were any.
+    /// Hides the indicators that have expired, and returns whether there were any.
     pub(crate) fn expire(&mut self, now: Time) -> bool {
-        let before = self.others.len();
-        self.others.retain(|typist| now < typist.until);
-        self.others.len() < before
+        let count_before = self.others.len();
+        self.others.retain(|typist| now < typist.expires_at);
+        self.others.len() < count_before
     }
 
-    /// Hides the indicator of a user whose message has arrived.
+    /// Hides a typist's indicator, for example because their message has arrived.
     pub(crate) fn stop(&mut self, conv: ConversationId, account: AccountId) {
         self.others.retain(|typist| (typist.conv, typist.account) != (conv, account));
     }
 
+    /// Shows, extends or ends an indicator, as an update from the server says.
     pub(crate) fn on_typing(
         &mut self,
         Typing { room, account, nick, status, .. }: Typing,
         conversations: &Conversations,
         session: &Session,
     ) {
-        let Some(conv) = conversations.in_room(room, session).filter(|_| account != session.me())
-        else {
+        let Some(conv) = conversations.in_room(room, session) else { return };
+        if account == session.me() {
             return;
-        };
+        }
+
+        // An empty status ends the indicator.
         if status.as_ref().is_some_and(String::is_empty) {
             return self.stop(conv, account);
         }
 
-        let until = session.now() + if status.is_some() { STATUS_LASTS } else { TYPING_LASTS };
-        let new = Typist { conv, account, nick, status, until };
+        let duration = if status.is_some() { STATUS_LASTS } else { TYPING_LASTS };
+        let typist = Typist { conv, account, nick, status, expires_at: session.now() + duration };
+
         let has_space = self.others.len() < TYPISTS_MAX;
-        match self.others.iter_mut().find(|typist| (typist.conv, typist.account) == (conv, account))
-        {
-            Some(typist) => *typist = new,
-            None if has_space => self.others.push(new),
+        let known =
+            self.others.iter_mut().find(|known| (known.conv, known.account) == (conv, account));
+        match known {
+            Some(known) => *known = typist,
+            None if has_space => self.others.push(typist),
             None => {}
         }
     }
 
-    /// The name and the status of each app that has one.
+    /// The name and the status of each app that shows a status in `conv`, unless the user ignores
+    /// it.
     pub(crate) fn statuses_in(
         &self,
         conv: Option<ConversationId>,
         preferences: &Preferences,
     ) -> Vec<(String, String)> {
-        let here = self.others.iter().filter(|typist| Some(typist.conv) == conv);
-        here.filter(|typist| !preferences.is_ignored(typist.account))
+        let typists = self.others.iter().filter(|typist| Some(typist.conv) == conv);
+        typists
+            .filter(|typist| !preferences.is_ignored(typist.account))
             .filter_map(|typist| Some((typist.nick.clone(), typist.status.clone()?)))
             .collect()
     }
 
+    /// The nicknames of all who have an indicator in `conv`, except those whom the user ignores.
     pub(crate) fn typing_in(&self, conv: ConversationId, preferences: &Preferences) -> Vec<String> {
-        let here = self.others.iter().filter(|typist| typist.conv == conv);
-        here.filter(|typist| !preferences.is_ignored(typist.account))
-            .map(|t| t.nick.clone())
+        let typists = self.others.iter().filter(|typist| typist.conv == conv);
+        typists
+            .filter(|typist| !preferences.is_ignored(typist.account))
+            .map(|typist| typist.nick.clone())
             .collect()
     }
 
-    /// Announces typing if this new draft will be a new message.
+    /// Announces typing if `draft` has changed and will become a new message, rather than an edit
+    /// or a command. Call this before the composer stores `draft`.
     pub(crate) fn on_draft_typed(
         &mut self,
         draft: &str,
@@ -106,18 +132,20 @@ impl Typists {
         conversations: &Conversations,
         session: &mut Session,
     ) {
-        let conversation = conversations.active();
-        let is_edit = conversation.is_some_and(|c| matches!(c.composer_mode, Some(Mode::Edit(_))));
-        let start = draft.trim_start_matches(is_invisible);
-        if !is_edit
-            && draft != composer.draft(conversations)
-            && !start.is_empty()
-            && !start.starts_with('/')
-        {
+        let is_edit = conversations
+            .active()
+            .is_some_and(|active| matches!(active.composer_mode, Some(Mode::Edit(_))));
+        let has_changed = draft != composer.draft(conversations);
+        let visible_text = draft.trim_start_matches(is_invisible);
+        let is_command = visible_text.starts_with('/');
+
+        if has_changed && !visible_text.is_empty() && !is_edit && !is_command {
             self.announce(composer, conversations, session);
         }
     }
 
+    /// Tells the others in the active conversation that the user is typing. It does nothing if that
+    /// was announced recently, or if the user can't send a message there.
     pub(crate) fn announce(
         &mut self,
         composer: &Composer,
@@ -125,17 +153,25 @@ impl Typists {
         session: &mut Session,
     ) {
         let Some(conv) = conversations.active_id() else { return };
-        let is_recent =
-            |(of, at): (ConversationId, Time)| of == conv && session.now() < at + TYPING_REPEAT;
-        let is_open =
-            conversations.get(&conv).is_some_and(|c| c.status == ConversationStatus::Open);
-        if !self.announced.is_some_and(is_recent)
-            && is_open
-            && session.has_annotations()
+        let was_just_announced = self
+            .last_announcement
+            .is_some_and(|last| last.conv == conv && session.now() < last.at + TYPING_REPEAT);
+        if was_just_announced {
+            return;
+        }
+
+        let is_open = conversations
+            .get(&conv)
+            .is_some_and(|conversation| conversation.status == ConversationStatus::Open);
+        // Typing indicators came with the same version of the protocol as annotations.
+        let is_supported = session.has_annotations();
+        if is_open
+            && is_supported
+            // While the composer awaits a user lookup or a login, its text isn't for `conv`.
             && composer.awaits().is_none()
             && conversations.read_only_reason(conv).is_none()
         {
-            self.announced = Some((conv, session.now()));
+            self.last_announcement = Some(Announcement { conv, at: session.now() });
             let typing = StartTyping::new(room_of(conv, session.me()));
             session.request_feature(conv, RequestPurpose::Background, &typing);
         }

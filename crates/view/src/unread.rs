@@ -1,4 +1,11 @@
-//! The page of everything unread. It fetches messages without opening their conversations, so they stay unread.
+//! The state of the page that shows the unread messages of all conversations together.
+//!
+//! The page has a [`Preview`] of each conversation that the front end asks for. A preview holds a
+//! few of the conversation's latest unread messages, its unread mentions, and the new replies in
+//! its followed threads. They are fetched without opening the conversation, so they stay unread.
+//!
+//! [`Wanted`] works out which messages a preview needs. `view/unread.rs` sends the requests for
+//! them, and renders the previews.
 
 use chatty_protocol::client::Ticket;
 use chatty_protocol::features::timeline::activity::ActivityKind;
@@ -11,39 +18,54 @@ use crate::conversations::timeline::RawEntry;
 use crate::model::ConversationId;
 use crate::session::{Session, room_of};
 
-/// The most conversations whose messages are fetched.
+/// The maximum number of previews.
 const PREVIEWS_MAX: usize = 100;
-/// The most messages of each selection.
+/// The maximum number of a preview's latest messages, of its mentions, and of each thread's
+/// replies.
 const MESSAGES_MAX: u8 = 5;
-/// The most threads of one conversation.
+/// The maximum number of threads in one preview.
 const THREADS_MAX: usize = 3;
 
+/// The page of everything unread.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct UnreadPage {
+    /// The previews, in the order in which the front end has asked for them.
     pub(crate) previews: Vec<Preview>,
 }
 
+/// Some of one conversation's unread messages, and the state of fetching them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Preview {
     pub(crate) conv: ConversationId,
-    /// They stay while newer ones are fetched.
+    /// The messages to show, oldest first, or `None` until they are first loaded. They stay while
+    /// newer ones are fetched.
     pub(crate) entries: Option<Vec<RawEntry>>,
+    /// What was last requested. `None` means that the preview has to be fetched.
     pub(crate) requested: Option<Wanted>,
+    /// The pending requests. A fetch sends one request for each selection.
     pub(crate) tickets: Vec<Ticket>,
+    /// The messages that the current fetch has received so far. They replace `entries` once all its
+    /// requests are answered.
     pub(crate) received: Vec<RawEntry>,
 }
 
-/// What is unread in a conversation. Its preview is fetched again whenever this changes.
+/// Which messages a conversation's preview needs. The preview is fetched again whenever this
+/// differs from what was last requested.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Wanted {
+    /// The sets of messages to request.
     pub(crate) selections: Vec<Selection>,
-    /// How many of the room's latest messages are shown.
+    /// How many of the conversation's latest messages are shown.
     pub(crate) latest: u8,
-    unread: u8,
+    /// The number of unread messages. It is here only so that a change causes a new fetch.
+    unread_count: u8,
+    /// The key of the newest message, mention or thread reply. It is here for the same reason.
     newest: Option<Key>,
 }
 
 impl Wanted {
+    /// Works out what a conversation's preview needs now. `items` has the user's unread mentions
+    /// and followed threads.
     pub(crate) fn of(
         conv: ConversationId,
         conversation: &Conversation,
@@ -51,47 +73,56 @@ impl Wanted {
         items: &Items,
         session: &Session,
     ) -> Self {
-        let counted = if is_muted { 0 } else { conversation.counts.unread };
-        let (unread, _) = items.add_to_counts(conv, (counted, 0), session);
-        let latest = unread.min(MESSAGES_MAX);
-        let items: Vec<_> = items.unread(room_of(conv, session.me())).collect();
-        let mentions =
-            items.iter().filter(|item| item.kind != ActivityKind::Thread).map(|item| item.message);
-        let mentions: Vec<_> = mentions.take(MESSAGES_MAX.into()).collect();
-        let threads =
-            items.iter().filter(|item| item.kind == ActivityKind::Thread).take(THREADS_MAX);
-        let mut selections: Vec<_> = threads
-            .map(|item| Selection::Thread {
-                root: item.message,
-                before: None,
-                limit: item.new_replies.clamp(1, MESSAGES_MAX).into(),
-            })
-            .collect();
+        // The messages of a muted conversation count only if the user has marked them as unread,
+        // which `add_to_counts` adds. Its second count, that of mentions, isn't needed here.
+        let new_messages = if is_muted { 0 } else { conversation.counts.unread };
+        let (unread_count, _) = items.add_to_counts(conv, (new_messages, 0), session);
+        let latest = unread_count.min(MESSAGES_MAX);
 
+        let unread_items: Vec<_> = items.unread(room_of(conv, session.me())).collect();
+        let threads = unread_items.iter().filter(|item| item.kind == ActivityKind::Thread);
+        let mentions = unread_items.iter().filter(|item| item.kind != ActivityKind::Thread);
+
+        let mut selections = Vec::new();
+        for thread in threads.take(THREADS_MAX) {
+            let limit = thread.new_replies.clamp(1, MESSAGES_MAX).into();
+            selections.push(Selection::Thread { root: thread.message, before: None, limit });
+        }
         if latest > 0 {
+            // Every key is before `Key::MAX`, so this selects the newest messages.
             selections.push(Selection::RoomBefore { key: Key::MAX, limit: latest.into() });
         }
-        if !mentions.is_empty() {
-            selections.push(Selection::These(mentions));
+        let mentioning_messages: Vec<_> =
+            mentions.take(MESSAGES_MAX.into()).map(|mention| mention.message).collect();
+        if !mentioning_messages.is_empty() {
+            selections.push(Selection::These(mentioning_messages));
         }
-        let newest = items.iter().map(|item| item.key).max().max(conversation.counts.newest);
-        Self { selections, latest, unread, newest }
+
+        // Either key may be `None`, which is less than any `Some`.
+        let newest_item = unread_items.iter().map(|item| item.key).max();
+        let newest = newest_item.max(conversation.counts.newest);
+        Self { selections, latest, unread_count, newest }
     }
 }
 
 impl UnreadPage {
-    pub(crate) fn show(&mut self, wanted: Vec<ConversationId>) {
-        let mut before = std::mem::take(&mut self.previews);
-        for conv in wanted.into_iter().take(PREVIEWS_MAX) {
-            let known = before.extract_if(.., |preview| preview.conv == conv).next();
-            self.previews.push(known.unwrap_or_else(|| Preview { conv, ..Preview::default() }));
+    /// Sets which conversations have a preview. Those that had one before keep its messages.
+    pub(crate) fn show(&mut self, conversations: Vec<ConversationId>) {
+        let mut old_previews = std::mem::take(&mut self.previews);
+        for conv in conversations.into_iter().take(PREVIEWS_MAX) {
+            let existing = old_previews.extract_if(.., |preview| preview.conv == conv).next();
+            self.previews.push(existing.unwrap_or_else(|| Preview { conv, ..Preview::default() }));
         }
     }
 
+    /// Causes all previews to be fetched again.
     pub(crate) fn refresh(&mut self) {
-        self.previews.iter_mut().for_each(|preview| preview.requested = None);
+        for preview in &mut self.previews {
+            preview.requested = None;
+        }
     }
 
+    /// Handles the response to one of a preview's requests. `entries` is empty if it has failed.
     pub(crate) fn on_response(&mut self, ticket: Ticket, entries: impl Iterator<Item = RawEntry>) {
         let Some(preview) =
             self.previews.iter_mut().find(|preview| preview.tickets.contains(&ticket))
@@ -102,6 +133,7 @@ impl UnreadPage {
         preview.tickets.retain(|other| *other != ticket);
         preview.received.extend(entries);
         if preview.tickets.is_empty() {
+            // Selections can overlap: a mention may also be among the latest messages.
             preview.received.sort_by_key(|entry| entry.key);
             preview.received.dedup_by_key(|entry| entry.key);
             preview.entries = Some(std::mem::take(&mut preview.received));
