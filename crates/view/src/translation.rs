@@ -1,4 +1,12 @@
-//! Translates the view's texts, if the front end has set a translator. Otherwise they are in English.
+//! Translates the view's texts into the user's language.
+//!
+//! Each translatable text has an ID (also called its *code*), an English template, and named
+//! arguments. The front end sets a [`Translator`], which looks up the ID in the user's language. If
+//! there is no translator, or it lacks the ID, the text stays in English.
+//!
+//! The view's own texts are written with [`tr!`](crate::tr). Those from the client and the servers,
+//! such as the reason for a refusal, arrive in English. The client remembers the IDs of the recent
+//! ones, so [`translate_reason`] can translate them afterwards.
 
 use std::cell::Cell;
 
@@ -12,7 +20,8 @@ macro_rules! tr {
     ($($input:tt)+) => { chatty_protocol::call_with_text!($crate::translation::format, $($input)+) };
 }
 
-/// Formats the message with an ID, or returns `None` if it has no such message. No argument is an [`Arg::Text`].
+/// A function that formats the text with this ID in the user's language, or returns `None` if it
+/// has no such text. Nested texts are translated beforehand, so no argument is an [`Arg::Text`].
 pub type Translator = fn(id: &str, args: &[(&str, Arg)]) -> Option<String>;
 
 thread_local! {
@@ -24,10 +33,11 @@ pub fn set_translator(translator: Translator) {
     TRANSLATOR.set(Some(translator));
 }
 
-/// A [`Text`] or a failure in the user's language.
+/// Formats a value, such as a [`Text`] or a [`Failure`], in the user's language. A text without a
+/// translation stays in English.
 pub fn translate(value: &dyn ToArg) -> String {
     match value.to_arg() {
-        Arg::Text(text) => lookup(&text).unwrap_or_else(|| text.into()),
+        Arg::Text(text) => ask_translator(&text).unwrap_or_else(|| text.into()),
         other => other.to_string(),
     }
 }
@@ -38,30 +48,46 @@ pub fn format(id: &str, template: &str, args: &[(&str, &dyn ToArg)]) -> String {
     translate(&Text::new(id, template, args))
 }
 
-/// An English text from the client or a server, in the user's language. If it has no known code, a user of another
-/// language gets the general sentence for `fallback` instead.
+/// Translates an English text from the client or a server into the user's language.
+///
+/// If the text has no translation, a user whose language isn't English gets the general sentence
+/// for `fallback` instead. Without a `fallback`, the text stays in English.
 pub fn translate_reason(client: &Client, english: &str, fallback: Option<ErrorReason>) -> String {
     if english.is_empty() || TRANSLATOR.get().is_none() {
         return english.to_owned();
     }
-    lookup(&client.text_of(english))
-        .or_else(|| instead_of_english(&format!("why-{}", fallback?.word()), &[]))
-        .unwrap_or_else(|| english.to_owned())
+
+    if let Some(translated) = ask_translator(&client.text_of(english)) {
+        return translated;
+    }
+
+    // Each `ErrorReason` has a general sentence, whose ID is "why-" and the reason's keyword.
+    let general =
+        fallback.and_then(|reason| instead_of_english(&format!("why-{}", reason.word()), &[]));
+    general.unwrap_or_else(|| english.to_owned())
 }
 
-/// A general message that replaces more detailed English, unless that is the user's language.
+/// The general text with this ID, to show instead of a detailed text that exists only in English.
+/// Returns `None` if the user's language is English, or if the ID has no translation.
 pub(crate) fn instead_of_english(id: &str, args: &[(&str, &dyn ToArg)]) -> Option<String> {
-    lookup(&Text::new(id, "", args)).filter(|_| tr!("view-language", "en") != "en")
+    // The text is only looked up by its ID, so it needs no English template.
+    let translated = ask_translator(&Text::new(id, "", args))?;
+
+    // Each language translates "view-language" to its own language tag.
+    let is_english = tr!("view-language", "en") == "en";
+    if is_english { None } else { Some(translated) }
 }
 
-/// Translates the reason in a failure, given its detailed [`ErrorReason`] if that is known.
+/// Translates the reason in a failure. `cause` is the detailed [`ErrorReason`], if the caller knows
+/// it. It selects the general sentence for a reason that has no translation.
 pub fn translate_failure(
     client: &Client,
     mut failure: Failure,
     cause: Option<ErrorReason>,
 ) -> Failure {
     if let Failure::Refused(code, reason) | Failure::Unsure(code, reason) = &mut failure {
-        *reason = translate_reason(client, reason, cause.or(Some(ErrorReason::from(*code))));
+        let fallback = cause.unwrap_or(ErrorReason::from(*code));
+        *reason = translate_reason(client, reason, Some(fallback));
     }
     failure
 }
@@ -80,10 +106,11 @@ pub(crate) fn translate_event(client: &Client, event: &ClientEvent) -> ClientEve
         ClientEvent::Notice(text) => {
             *text = translate_reason(client, text, Some(ErrorReason::Other))
         }
-        ClientEvent::Lost { why: cause, .. }
-        | ClientEvent::Unreachable { why: cause, .. }
-        | ClientEvent::Held { why: cause, .. } => {
-            if let LostWhy::Unable(code, reason) = cause {
+        ClientEvent::Lost { why, .. }
+        | ClientEvent::Unreachable { why, .. }
+        | ClientEvent::Held { why, .. } => {
+            // Only this variant has a reason from the server.
+            if let LostWhy::Unable(code, reason) = why {
                 *reason = translate_reason(client, reason, Some(ErrorReason::from(*code)));
             }
         }
@@ -92,9 +119,13 @@ pub(crate) fn translate_event(client: &Client, event: &ClientEvent) -> ClientEve
     event
 }
 
-fn lookup(text: &Text) -> Option<String> {
+/// The translation of a text. Returns `None` if no translator is set, if the text has no ID, or if
+/// the translator lacks that ID.
+fn ask_translator(text: &Text) -> Option<String> {
     let translator = TRANSLATOR.get()?;
     let id = text.code()?;
+
+    // An argument can be a translatable text itself, which the translator can't handle.
     let args = text.args().iter().map(|(name, value)| match value {
         Arg::Text(nested) => (name.as_str(), Arg::String(translate(nested))),
         _ => (name.as_str(), value.clone()),

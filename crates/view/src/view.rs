@@ -1,8 +1,18 @@
 //! The [`View`], which holds all the state behind a front end.
 //!
-//! A front end passes it inputs with [`View::handle`], takes its outputs with [`View::poll_output`], and draws
-//! [`View::snapshot`]. This file has those entry points, the steps that follow every input, and the saving and
-//! restoring of state between runs. The child modules add the methods that handle actions, events and responses.
+//! A front end passes it inputs with [`View::handle`], takes its outputs with
+//! [`View::poll_output`], and draws [`View::snapshot`]. It also calls [`View::handle_timeout`] at
+//! the time that [`View::next_deadline`] names.
+//!
+//! The view consists of *parts*, one for each feature, which own their state and timers. After
+//! every input or timeout, the view handles the outputs of the client state machine, and lets each
+//! part take its next steps, such as sending a request.
+//!
+//! This file has the entry points, those steps, and the saving and restoring of state between runs.
+//! The child modules add the methods that handle actions, events and responses.
+//!
+//! A *note* is a timeline entry that only this view shows, such as a command's output. The
+//! *journal* is the client's stored outbox.
 
 mod attention;
 mod execute;
@@ -96,9 +106,9 @@ pub enum Input {
 pub struct Config {
     /// The configuration of the client state machine.
     pub client: client::Config,
-    /// The seed for all its randomness.
+    /// The seed for all of the view's randomness.
     pub seed: u64,
-    /// The room to join if the user is in none.
+    /// The name of the room to join if the user is in none.
     pub landing: String,
     /// The bytes of the last [`Output::Keep`], or empty if there are none.
     pub kept: Vec<u8>,
@@ -109,40 +119,50 @@ pub struct Config {
 pub struct View {
     session: Session,
     conversations: Conversations,
+    /// Follows the account's conversation list.
     follower: Follower,
     navigation: Navigation,
+    /// Tracks how far the user has read.
     reading: Reading,
     composer: Composer,
     preferences: Preferences,
     account: Account,
     messages: Messages,
     files: Files,
+    /// Activity: unread mentions, followed threads and urgent messages.
     attention: Attention,
     rooms: Rooms,
     people: People,
     search: Searcher,
     typists: Typists,
+    /// The subscription to push notifications.
     push: Push,
     calls: Calls,
     apps: Apps,
+    /// Reminders and scheduled messages.
     plans: Plans,
     polls: Polls,
+    /// Failures and questions, for a front end that shows them outside the timeline.
     prompts: Prompts,
     unread: UnreadPage,
-    /// `None` unless several views share their drafts.
+    /// The drafts in a storage that several views share, or `None` if this view doesn't share any.
     shared_drafts: Option<SharedDrafts>,
     reports: Reports,
+    /// The originals of forwarded messages.
     quotations: Quotations,
     user_groups: UserGroupsState,
+    /// The settings for paging those who are on call. This is not about pages of history.
     paging: Paging,
+    /// The outputs that the front end has not taken yet.
     outputs: VecDeque<Output>,
-    /// `None` unless the front end works offline.
+    /// The stored copy of recent data, or `None` unless the front end works offline.
     cache: Option<Cache>,
-    /// See [`Capability::Shortcodes`].
+    /// Whether a shortcode such as `:tada:` in outgoing text becomes its emoji.
     converts_shortcodes: bool,
-    /// See [`Self::completing_markup`].
+    /// Whether markup in outgoing text is completed: see [`Self::completing_markup`].
     completes_markup: bool,
-    /// Whether the snapshot has changed since the last [`Output::Changed`]. [`Conversations`] has a second such flag.
+    /// Whether the snapshot has changed since the last [`Output::Changed`]. [`Conversations`] has a
+    /// second such flag.
     changed: bool,
 }
 
@@ -196,21 +216,23 @@ impl View {
         self
     }
 
-    /// Whether this device is in a call, and so must notice a failure at once even if the front end is hidden.
+    /// Whether this device is in a call, and so must notice a failure at once even if the front end
+    /// is hidden.
     pub const fn is_in_call(&self) -> bool {
         self.calls.is_in_call()
     }
 
-    /// Shows the user a response from the front end itself.
+    /// Shows a note from the front end itself in the active conversation.
     pub fn answer(&mut self, text: String) {
         self.show_in_active(EntryKind::Info, text);
     }
 
-    /// Shows the user an error from the front end itself.
+    /// Shows an error from the front end itself in the active conversation.
     pub fn trouble(&mut self, text: String) {
         self.show_in_active(EntryKind::Error, text);
     }
 
+    /// Tells the client whether nobody is looking, in which case it checks its server less often.
     /// See [`Client::set_background`].
     pub fn set_background(&mut self, now: Time, is_background: bool) {
         self.session.set_background(now, is_background);
@@ -221,20 +243,21 @@ impl View {
         self.session.client()
     }
 
-    /// The key and message ID of an entry of the active conversation or its thread. `None` for local notes.
+    /// The key and the message ID of an entry in the active conversation or its thread. Returns
+    /// `None` if the entry is unknown or has no key, like a note.
     pub fn place(&self, id: EntryId) -> Option<(Key, Option<Mid>)> {
         let entry = self.conversations.active()?.entry(id)?;
         entry.key.map(|key| (key, entry.mid))
     }
 
-    /// The outgoing messages, each with the ticket used in the client's events and its
+    /// The outgoing messages, each as the ticket that the client's events use for it, and its
     /// conversation.
     pub fn saying(&self) -> impl Iterator<Item = (Ticket, ConversationId)> {
         self.conversations.outbox.iter()
     }
 
-    /// How many times the account got a password or a new name. Each time invalidates its older
-    /// tokens, wherever they are stored.
+    /// How many times the account got a password or a new name. Each such change invalidates the
+    /// account's older tokens, wherever they are stored.
     pub const fn renewals(&self) -> u64 {
         self.account.renewals()
     }
@@ -258,6 +281,7 @@ impl View {
             Input::Net(input) => self.on_net_input(input),
             Input::Action(action) => {
                 self.changed |= needs_redraw(&action);
+                // This performs the action, unless it needs a server and there is none.
                 self.attempt(action);
             }
             Input::Visibility(visibility) => {
@@ -269,7 +293,8 @@ impl View {
         self.drain();
     }
 
-    /// Like [`Action::SendFile`], for a destination from [`Self::take_destination`].
+    /// Sends a file like [`Action::SendFile`], but to a destination that the front end got earlier
+    /// from [`Self::take_destination`].
     pub fn send_file(&mut self, now: Time, to: Destination, file: Attachment, caption: &str) {
         self.session.set_now(now);
         self.changed = true;
@@ -281,7 +306,8 @@ impl View {
     pub fn handle_timeout(&mut self, now: Time) {
         self.session.handle_timeout(now);
         self.reading.handle_timeout(&mut self.conversations, &mut self.session);
-        if self.composer.deadline().is_some_and(|deadline| deadline <= now) {
+        let is_save_due = self.composer.deadline().is_some_and(|deadline| deadline <= now);
+        if is_save_due {
             self.keep();
         }
 
@@ -314,6 +340,7 @@ impl View {
     /// The next output to handle. [`Output::Changed`] comes after all others.
     pub fn poll_output(&mut self) -> Option<Output> {
         if let Some(mut output) = self.outputs.pop_front() {
+            // A notification names a group conversation by its members.
             if let Output::Notify(notification) = &mut output {
                 self.rooms.apply_title(
                     notification.conversation,
@@ -334,8 +361,8 @@ impl View {
         self.account.state()
     }
 
-    /// Starts from a link, such as an invitation. Its secret is presented to the server while the user has no account,
-    /// and redeemed once they have one.
+    /// Makes the view start from a link, such as an invitation. The link's secret is presented to
+    /// the server while the user has no account, and redeemed once they have one.
     #[must_use]
     pub fn by_link(mut self, purpose: LinkPurpose, secret: Secret) -> Self {
         self.session = self.session.map_client(|client| client.invited(secret.clone()));
@@ -353,21 +380,22 @@ impl View {
         link::parse(link).is_some_and(|message| self.messages.deleted().contains(&message))
     }
 
-    /// Ends the session instead of making an account if the name is taken, so that the front end can offer to log in.
+    /// Makes the session end if the user's chosen name is taken, instead of creating an account
+    /// under a similar name. The front end can then offer to log in.
     #[must_use]
     pub fn checking_name(mut self) -> Self {
         self.session = self.session.map_client(Client::checking_name);
         self
     }
 
-    /// Saves all drafts immediately, for a program that is exiting.
+    /// Saves the state for the next run now, including all drafts, by queuing an [`Output::Keep`].
+    /// The view does this by itself shortly after a change, so only a program that is exiting needs
+    /// to call it.
     pub fn keep(&mut self) {
-        let mut saved = self.composer.save(
-            self.attention.items.flags.unaccepted(),
-            &self.conversations,
-            &self.session,
-        );
+        let unaccepted_flags = self.attention.items.flags.unaccepted();
+        let mut saved = self.composer.save(unaccepted_flags, &self.conversations, &self.session);
         saved.notified_reminders.extend(&self.plans.notified);
+        // Refused messages survive a restart only in a front end that shows prompts.
         if self.prompts.is_wanted {
             saved.refused = self.refused_messages();
         }
@@ -384,15 +412,16 @@ impl View {
         self.files.render_uploads()
     }
 
-    /// The entry of the user's last loaded message in the active conversation, if they can edit it. While a thread is
-    /// open, only its messages count.
+    /// The entry of the user's last loaded message in the active conversation, if they can edit it.
+    /// While a thread is open, only its messages count.
     pub fn last_editable(&self) -> Option<EntryId> {
         self.last_unsent().or_else(|| {
             self.messages.last_editable(&self.preferences, &self.conversations, &self.session)
         })
     }
 
-    /// Whether the user is a guest who has something to lose: they have sent a message, or own the chat.
+    /// Whether the user is a guest, without a password, who has something to lose: they have sent a
+    /// message, or own the chat.
     pub const fn should_offer_password(&self) -> bool {
         self.account.should_offer_password()
     }
@@ -402,33 +431,35 @@ impl View {
         self.composer.draft(&self.conversations)
     }
 
-    /// Where the main composer and the thread's composer send to, and their texts.
+    /// The conversation and the thread that the two composers send to, and the composers' texts.
     ///
-    /// When these change, a front end must redraw before it handles the next keystroke, which would otherwise carry the
-    /// old text over.
+    /// When any of this changes, a front end must redraw before it handles the next keystroke.
+    /// Otherwise the keystroke would carry the old text over to the new conversation or thread.
     pub fn composers(&self) -> Composers<'_> {
         let active = self.conversations.active();
-        let thread = active.and_then(|active| active.thread.as_ref()).map(|thread| thread.root);
-        let thread_draft =
-            active.zip(thread).and_then(|(active, root)| active.thread_drafts.get(root));
+        let thread_root = active.and_then(|active| Some(active.thread.as_ref()?.root));
+        let thread_draft = active.and_then(|active| active.thread_drafts.get(thread_root?));
         Composers {
             conversation: self.conversations.active_id(),
-            thread,
+            thread: thread_root,
             draft: self.draft().into(),
             thread_draft: thread_draft.map_or("", |draft| &draft.text).into(),
         }
     }
 
-    /// Labels a notification's author if their profile is loaded, and is that of an external member.
+    /// Adds the label of an external member to the name of a notification's author, if their
+    /// profile is loaded and says that they are one.
     pub fn label_author(&self, notification: &mut crate::Notification) {
         if let Some(account) = notification.account
             && self.people.is_external(account)
         {
-            notification.author = labelled_name(account, &notification.author, true).into();
+            let is_external = true;
+            notification.author = labelled_name(account, &notification.author, is_external).into();
         }
     }
 
-    /// Whether profiles or quoted messages are on their way, which a front end that can't redraw should wait for.
+    /// Whether profiles or quoted messages are still being loaded. A front end that can't redraw
+    /// what it has shown should wait for them.
     pub fn is_loading_details(&self) -> bool {
         if self.people.can_fetch(&self.session) && self.people.profiles.has_unrequested() {
             return true;
@@ -444,25 +475,30 @@ impl View {
             })
     }
 
-    /// Whether any text will be sent as soon as its recipient is known.
+    /// Whether a text is waiting to be sent until its recipient has been looked up.
     pub fn has_more_to_say(&self) -> bool {
         self.composer.has_waiting_text(&self.session)
     }
 
-    /// Runs after every input and timeout. It handles the client's outputs, and lets each part take its next steps.
+    /// Runs after every input and timeout. It handles the client's outputs, and lets each part take
+    /// its next steps.
     fn drain(&mut self) {
         self.process_client_outputs();
+
+        // Notify the user of due reminders, and save that, so that the next run doesn't repeat it.
         for notification in self.plans.take_notifications() {
             self.outputs.push_back(Output::Notify(notification));
             self.composer.save_later(&self.session);
         }
 
+        // Go to the message or the call that a link points to, once that is possible.
         self.advance_jump();
         if let Some(conv) = self.calls.take_linked(&self.conversations, &self.session) {
             self.changed = true;
             self.go_to(conv);
         }
 
+        // Let the parts send the requests that their state calls for.
         self.advance_attention();
         self.push.sync(self.follower.latest_request(), self.account.renewals(), &mut self.session);
         self.rooms.panel.advance(
@@ -488,17 +524,18 @@ impl View {
         );
     }
 
-    /// Processes the client state machine's outputs, and forwards those for the network. Returns the key of the last
-    /// timeline entry among them, if there was one.
+    /// Handles the client state machine's outputs, and forwards those for the network to the front
+    /// end. Returns the key of the last timeline entry that the client has delivered in them, if
+    /// any.
     fn process_client_outputs(&mut self) -> Option<Key> {
-        let mut last_entry = None;
+        let mut last_entry_key = None;
         while let Some(output) = self.session.poll_output() {
             match output {
                 client::Output::Emit(event) => {
                     if let ClientEvent::Line { line, .. } | ClientEvent::Direct { line, .. } =
                         &event
                     {
-                        last_entry = Some(line.key());
+                        last_entry_key = Some(line.key());
                     }
                     self.distribute_event(event);
                 }
@@ -511,10 +548,11 @@ impl View {
                 output => self.outputs.push_back(Output::Net(output)),
             }
         }
-        last_entry
+        last_entry_key
     }
 
-    /// Passes a client event to the parts that follow events, and then on to the front end.
+    /// Passes a client event to the parts that follow events, and then on to the front end. The
+    /// parts that may show the event's texts get a copy in the user's language.
     fn distribute_event(&mut self, event: ClientEvent) {
         let translated = translate_event(self.session.client(), &event);
         self.on_event(translated.clone());
@@ -527,44 +565,50 @@ impl View {
         self.outputs.push_back(Output::Net(client::Output::Emit(event)));
     }
 
-    /// Adds a local note to a conversation.
+    /// Adds a note to a conversation.
     fn show_note(&mut self, conv: ConversationId, kind: EntryKind, text: String) {
         self.conversations.show_note(conv, kind, text, &self.session);
     }
 
+    /// Adds a note to the active conversation.
     fn show_in_active(&mut self, kind: EntryKind, text: String) {
         self.conversations.show_in_active(kind, text, &self.session);
     }
 
-    /// Shows the messages in a journal, which is the client's stored outbox, as outgoing. `tickets` has one for each.
+    /// Shows a journal's messages as outgoing in their conversations. `tickets` has one ticket for
+    /// each message, in the journal's order.
     fn show_journal(&mut self, journal: &Journal, tickets: impl Iterator<Item = Ticket>) {
-        for ((&nth, message), ticket) in journal.messages().iter().zip(tickets) {
-            let to = match (&message.to, journal.room(nth)) {
+        for ((&number, message), ticket) in journal.messages().iter().zip(tickets) {
+            // If the journal has the room's ID, use that too, because the name may have changed.
+            let to = match (&message.to, journal.room(number)) {
                 (Target::Room(name), Some(room)) => Target::Room(by_id(room, name)),
                 (to, _) => to.clone(),
             };
-            self.restore(ticket, &to, &message.text, journal.extras(nth));
+            self.restore(ticket, &to, &message.text, journal.extras(number));
         }
     }
 
     /// Restores the previous run's state and its unsent messages.
     fn restore_state(&mut self, mut saved: SavedState, journal: &Journal) {
-        let people = std::mem::take(&mut saved.names.people);
         for (room, change) in std::mem::take(&mut saved.flags) {
             self.attention.items.flags.set(room, change);
         }
-
         self.plans.notified.extend(&saved.notified_reminders);
+
+        // Restoring the conversations consumes `saved`, so first take out what is needed
+        // afterwards.
+        let partner_names = std::mem::take(&mut saved.names.people);
         let refused = std::mem::take(&mut saved.refused);
         self.conversations.restore(saved);
         for message in refused {
             self.restore_refused(message);
         }
 
-        let tickets = journal.messages().keys().map(|nth| Ticket::restored(*nth));
+        let tickets = journal.messages().keys().map(|number| Ticket::restored(*number));
         self.show_journal(journal, tickets);
 
-        for (account, name) in people {
+        // Name the direct conversations last, because the steps above create them.
+        for (account, name) in partner_names {
             let conv = ConversationId::Person(account);
             if let Some(conversation) = self.conversations.get_mut(&conv) {
                 conversation.name = name;
@@ -575,7 +619,8 @@ impl View {
 
 /// Whether an action always leads to an [`Output::Changed`].
 ///
-/// The composer already shows its own text, and read markers change little on screen.
+/// The exceptions come often, as the user types or scrolls, and change little on screen by
+/// themselves. For example, the composer already shows the text that was typed.
 fn needs_redraw(action: &Action) -> bool {
     !matches!(
         action,

@@ -1,4 +1,11 @@
-//! Converts between the types that were [frozen in release 0.1](super) and [`crate::model`].
+//! Converts between the types that were [frozen in release 0.1](super) and the current ones in
+//! [`crate::model`].
+//!
+//! A program that uses the released types sends inputs (`Act`, `Affair`, `Look` and `Sees`), which
+//! are converted to the model. It receives outputs (`Screen` with its parts, and `Call`), which are
+//! converted from the model. The released names can't change, so they differ from the glossary's.
+//! For example, a "call" is a mention or its notification, and the "front" is the active
+//! conversation.
 //!
 //! When the model gains a variant, map it to the closest released one here. New fields are left
 //! out.
@@ -24,7 +31,8 @@ impl From<Act> for Action {
     fn from(act: Act) -> Self {
         match act {
             Act::Draft(text) => Self::SetDraft(text),
-            // That release never asked for confirmation, so a program would not expect a question.
+            // Release 0.1 never asked the user to confirm a draft, so its programs don't expect
+            // that.
             Act::Enter => Self::SubmitConfirmed,
             Act::Run(text) => Self::RunCommand(text),
             Act::Settle(affair) => Self::Account(affair.into()),
@@ -51,7 +59,7 @@ impl From<Affair> for AccountAction {
             Affair::LogIn(name, password) => Self::LogIn(name, password),
             Affair::ChangePassword(old, new) => Self::ChangePassword(old, new),
             Affair::TakeBack(device) => Self::RevokeDevice(device),
-            Affair::Invite(room, people) => Self::Invite(room, people),
+            Affair::Invite(room, user_count) => Self::Invite(room, user_count),
             Affair::Suspend(account, reason) => Self::Suspend(account, reason),
             Affair::Restore(account) => Self::Unsuspend(account),
             Affair::Free(account) => Self::ReleaseName(account),
@@ -66,7 +74,8 @@ impl From<Affair> for AccountAction {
 
 impl From<Look> for Viewport {
     fn from(look: Look) -> Self {
-        Self::new(look.lines, look.upto)
+        let Look { lines: entries_max, upto: last_entry } = look;
+        Self::new(entries_max, last_entry)
     }
 }
 
@@ -87,11 +96,6 @@ impl From<Notification> for Call {
 
 impl From<Snapshot> for Screen {
     fn from(snapshot: Snapshot) -> Self {
-        let server = |ServerStatus { name, is_up, is_current, .. }| ServerSeen {
-            name,
-            is_up,
-            is_mine: is_current,
-        };
         Self {
             me: snapshot.me,
             standing: match snapshot.connection {
@@ -101,7 +105,7 @@ impl From<Snapshot> for Screen {
                 }
                 ConnectionState::Closed(reason) => Standing::Ended(reason),
             },
-            servers: snapshot.servers.into_iter().map(server).collect(),
+            servers: snapshot.servers.into_iter().map(released_server).collect(),
             list: convert_all(snapshot.conversations),
             front: snapshot.active.map(Front::from),
             clock_ms: snapshot.clock_ms,
@@ -109,6 +113,11 @@ impl From<Snapshot> for Screen {
     }
 }
 
+fn released_server(server: ServerStatus) -> ServerSeen {
+    ServerSeen { name: server.name, is_up: server.is_up, is_mine: server.is_current }
+}
+
+// A released `Entry` is a row of the conversation list. A timeline entry is a `Line`.
 impl From<ConversationSummary> for Entry {
     fn from(summary: ConversationSummary) -> Self {
         Self {
@@ -187,6 +196,8 @@ impl From<TimelineEntry> for Line {
                 is_me,
             }),
             time_ms: entry.time_ms,
+            // Release 0.1 has no formatting or files. If the entry has either, `unformatted` is its
+            // text with the markup left in and with the file's label.
             text: entry.unformatted.unwrap_or_else(|| convert_all(entry.text)),
             state: match entry.delivery {
                 DeliveryState::Sending => State::Sending,

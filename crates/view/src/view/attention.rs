@@ -1,4 +1,17 @@
-//! Routes updates and responses to the parts of [`Attention`](crate::attention::Attention), and runs their steps.
+//! Connects the parts of [`Attention`](crate::attention::Attention) to the rest of the view: routes
+//! updates and responses to them, and runs their steps after each input.
+//!
+//! Together, those parts make up the feature called *Activity*:
+//!
+//! - `items` has the *unread items*: messages that mention the user, and followed threads with new
+//!   replies. Its `flags` are the user's own changes, such as having seen an item.
+//! - `panel` is the Activity panel, which lists such items, and `screen` has the entries on screen.
+//! - `summaries` describes threads, and `sites` finds out which sites lack an urgent message.
+//! - `alerts` turns *alerts*, by which a server points out a message, into notifications.
+//!
+//! With Activity, a conversation opens at its first unread message. The navigation then *holds*
+//! reading: what is on screen doesn't advance the read position until no unread message is above
+//! it.
 
 use std::time::Duration;
 
@@ -8,7 +21,7 @@ use chatty_protocol::features::account::notifications::{Alert, NotificationPrefe
 use chatty_protocol::features::account::settings::Settings;
 use chatty_protocol::features::room::flags::RoomMentionRule;
 use chatty_protocol::features::timeline::activity::{
-    ActivityPage, ActivityUpdate, ThreadSummaries,
+    ActivityPage, ActivityUpdate, ThreadSummaries, ThreadSummary,
 };
 use chatty_protocol::features::timeline::annotations::MessagesStale;
 use chatty_protocol::features::timeline::conversations::ConversationsUpdate;
@@ -18,7 +31,6 @@ use chatty_protocol::id::RoomId;
 use chatty_protocol::session::{Line, RawUpdate};
 use chatty_protocol::types::message::{MessageRef, MessageUpdate};
 
-use crate::attention::panel::Panel;
 use crate::attention::threads::position_thread;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{ConversationId, Visibility};
@@ -28,12 +40,14 @@ use crate::session::room_of;
 use crate::tr;
 use crate::view::View;
 
-/// After an outage this long, the user returns to the first unread message as if they had opened the conversation.
+/// After an outage of this length, the active conversation goes to its first unread message, as if
+/// the user had just opened it.
 const LONG_OUTAGE: Duration = Duration::from_secs(60);
 
 impl View {
-    /// Turns on Activity, threads that stay out of the room, and the rest of [`AttentionAction`](crate::AttentionAction).
-    /// The front end must then report what is [on screen](crate::AttentionAction::Shown).
+    /// Turns on Activity, replies that appear only in their threads, and the rest of
+    /// [`AttentionAction`](crate::AttentionAction). The front end must then report what is
+    /// [on screen](crate::AttentionAction::Shown).
     #[must_use]
     pub fn with_activity(mut self) -> Self {
         self.session.want_activity();
@@ -42,57 +56,72 @@ impl View {
         self
     }
 
-    /// Whether the user has read the active conversation, and is at its end. One more message may have just arrived.
+    /// Whether the user has read the active conversation, and is at its end. That still holds if a
+    /// single further message has just arrived.
     pub(super) fn is_caught_up(&self) -> bool {
+        // `lowest` is the lowest entry that the user has had on screen. One entry may follow it,
+        // but not two.
         let is_at_end = self.reading.position().is_none_or(|lowest| {
             self.attention.screen.contains(lowest) && self.below(Some(lowest), 2).is_none()
         });
         let has_newer =
-            self.conversations.active().is_some_and(|c| c.timeline.has_unloaded_newer());
+            self.conversations.active().is_some_and(|active| active.timeline.has_unloaded_newer());
         is_at_end && !has_newer && !self.navigation.holds_reading()
     }
 
+    /// Resumes Activity after the client has attached to a server. `outage` is for how long it had
+    /// no server, or `None` at the first attach.
     pub(super) fn attach_attention(&mut self, outage: Option<Duration>) {
         self.attention.items.on_attached(&mut self.session);
         self.unread.refresh();
-        self.attention.summaries.invalidate(|_| true);
+        self.attention.summaries.invalidate(|_root| true);
 
-        // Any number of messages may lie between cached entries and the newest page.
+        // If the timeline is from the offline cache, any number of messages may have followed it.
         let is_cached = self
             .conversations
             .active()
             .is_some_and(|conversation| conversation.timeline.is_cached());
-        if is_cached || (outage.is_none_or(|outage| outage >= LONG_OUTAGE) && self.is_caught_up()) {
+        let was_away_long = outage.is_none_or(|outage| outage >= LONG_OUTAGE);
+        if is_cached || (was_away_long && self.is_caught_up()) {
             self.navigation.open_at_first_unread();
         }
     }
 
-    /// Call this before the visibility changes.
+    /// Handles the front end becoming hidden or visible. A user who was caught up when it was
+    /// hidden returns to the first message that has arrived since.
+    ///
+    /// Call this before `self.reading` learns the new `visibility`.
     pub(super) fn on_visibility_changing(&mut self, visibility: Visibility) {
-        let is_seen = self
-            .conversations
-            .active_id()
-            .is_some_and(|conv| self.reading.is_seen(conv, &self.conversations));
         match visibility {
-            Visibility::Hidden if is_seen => {
+            Visibility::Hidden if self.conversation_in_sight().is_some() => {
                 self.attention.was_caught_up = self.is_caught_up();
                 self.attention.items.flags.flush(&mut self.session);
             }
-            Visibility::Visible
-                if std::mem::take(&mut self.attention.was_caught_up)
-                    && !self.navigation.holds_reading() =>
-            {
-                self.navigation.open_at_first_unread();
+            Visibility::Visible => {
+                let was_caught_up = std::mem::take(&mut self.attention.was_caught_up);
+                if was_caught_up && !self.navigation.holds_reading() {
+                    self.navigation.open_at_first_unread();
+                }
             }
             _ => {}
         }
     }
 
-    /// Opens a thread of the active conversation, at this reply or else at its first unread one.
+    /// The active conversation, or `None` if there is none or the front end is hidden.
+    fn conversation_in_sight(&self) -> Option<ConversationId> {
+        let conv = self.conversations.active_id()?;
+        self.reading.is_seen(conv, &self.conversations).then_some(conv)
+    }
+
+    /// Opens the active conversation's thread that starts with the message `root`. The thread is
+    /// shown at `reply`, or at its first unread reply if that is `None`.
     pub(super) fn open_thread_at(&mut self, root: MessageRef, reply: Option<RawEntry>) {
         let Some(conv) = self.conversations.active_id() else { return };
         self.messages.open_thread_of(conv, root, &mut self.conversations, &mut self.session);
-        if let Some(thread) = self.conversations.active_mut().and_then(|c| c.thread.as_mut()) {
+        if let Some(thread) =
+            self.conversations.active_mut().and_then(|active| active.thread.as_mut())
+        {
+            // The default position leads to the first unread reply.
             thread.position = Default::default();
             if let Some(reply) = reply {
                 thread.position.go_to(reply);
@@ -101,7 +130,7 @@ impl View {
         self.changed = true;
     }
 
-    /// Does what follows from the current state.
+    /// Takes the next steps of all parts of Activity. It runs after every input and timeout.
     pub(super) fn advance_attention(&mut self) {
         self.preferences.hides_thread_replies = self.session.has_activity();
         if !self.session.has_activity() {
@@ -109,7 +138,10 @@ impl View {
             self.attention.panel = None;
         }
 
-        if std::mem::take(&mut self.attention.defers_start) && self.session.can_use_activity() {
+        // The choice of the first conversation waits for the unread items. If they are still
+        // missing, `open_initial` defers it again.
+        let was_start_deferred = std::mem::take(&mut self.attention.defers_start);
+        if was_start_deferred && self.session.can_use_activity() {
             self.open_initial();
         }
 
@@ -121,53 +153,65 @@ impl View {
             &mut self.session,
         );
 
-        let active = self.conversations.active_id().filter(|_| self.session.has_activity());
-        let active = active.filter(|_| !self.shows_cached_entries());
-        match active.filter(|conv| self.reading.is_seen(*conv, &self.conversations)) {
-            Some(conv) => self.read_screen(conv),
-            None => {
-                self.attention.summaries.pause();
-                self.attention.sites.pause();
-            }
+        // Entries from the offline cache may be outdated, so seeing them marks nothing as read.
+        if self.session.has_activity()
+            && !self.shows_cached_entries()
+            && let Some(conv) = self.conversation_in_sight()
+        {
+            self.handle_entries_on_screen(conv);
+        } else {
+            self.attention.summaries.pause();
+            self.attention.sites.pause();
         }
 
         self.attention.items.flags.advance(&mut self.session);
+
+        // Opening a search closes the Activity panel.
         if self.search.is_open() {
             self.attention.panel = None;
         }
         if let Some(panel) = &mut self.attention.panel {
             panel.advance(&mut self.session);
         }
+
+        // Once the conversation list has arrived, check the time zone in the user's preferences.
         if self.session.can_use_activity() && !self.follower.is_waiting() {
             self.preferences.notifications.refresh_offsets(&mut self.session);
         }
         self.changed |= self.preferences.notifications.advance(&self.session);
     }
 
-    /// Does what follows from the user looking at this conversation.
-    fn read_screen(&mut self, conv: ConversationId) {
+    /// Handles the user looking at `conv`: marks the items on screen as read, and requests what is
+    /// missing about the threads and urgent messages there.
+    fn handle_entries_on_screen(&mut self, conv: ConversationId) {
         let attention = &mut self.attention;
         let me = self.session.me();
         let room = room_of(conv, me);
 
-        if let Some(lowest) = self.navigation.release_if_caught_up(
+        // End the hold on reading if no unread message is above the screen any more.
+        let released_at = self.navigation.release_if_caught_up(
             &attention.screen,
             &self.preferences,
             &self.conversations,
             &self.session,
-        ) {
+        );
+        if let Some(lowest_on_screen) = released_at {
             // The last position that was reported may be from before the front end scrolled.
-            self.reading.set_position(lowest);
+            self.reading.set_position(lowest_on_screen);
             self.changed = true;
         }
 
-        if let Some(marked) = self.navigation.take_read_mark()
-            && attention.items.marked_unread(room).is_some_and(|flag| flag.message == marked)
+        // If the user has started to read from where they had marked the conversation as unread,
+        // clear that mark, unless it has moved since.
+        let reached_mark = self.navigation.take_read_mark();
+        if let Some(message) = reached_mark
+            && attention.items.marked_unread(room).is_some_and(|mark| mark.message == message)
         {
             attention.items.flags.set(room, FlagChange::ClearUnread);
             self.changed = true;
         }
 
+        // Take the next step towards the reply at which the open thread should start.
         position_thread(
             &mut attention.summaries,
             &attention.items,
@@ -179,9 +223,10 @@ impl View {
 
         let Some(conversation) = self.conversations.get(&conv) else { return };
         let screen = &attention.screen;
-        for room in self.session.imported.earlier(conv).chain([room]) {
+        // A direct conversation's items may also be in the rooms that hold its imported history.
+        for item_room in self.session.imported.earlier(conv).chain([room]) {
             self.changed |= screen.mark_seen(
-                room,
+                item_room,
                 me,
                 conversation,
                 &self.navigation,
@@ -189,14 +234,15 @@ impl View {
                 &mut attention.items,
             );
         }
+
         attention.summaries.advance(conv, conversation, screen, &mut self.session);
         attention.sites.advance(room, screen.entries(conversation), &mut self.session);
     }
 
-    /// Looks at an update, which other parts may handle too.
+    /// Passes an update to the parts of Activity that it concerns. Other parts of the view may
+    /// handle the same update afterwards.
     pub(super) fn observe_update(&mut self, update: &RawUpdate) {
         let attention = &mut self.attention;
-        let conversations = &mut self.conversations;
         let panel = attention.panel.as_mut();
         if let Some(update) = ActivityUpdate::read(update) {
             if let Some(panel) = panel {
@@ -207,21 +253,7 @@ impl View {
             self.reopen_if_unread(&rooms);
         } else if let Some(ThreadSummaries { threads, .. }) = ThreadSummaries::read(update) {
             for summary in threads {
-                let room = summary.root.room;
-                let root = MessageRef::from(summary.root);
-                attention.items.flags.confirm(room, |change| match change {
-                    FlagChange::Follow(of, follows) if of == root => {
-                        Some(follows == summary.is_following)
-                    }
-                    _ => None,
-                });
-
-                let conv =
-                    conversations.in_room(room, &self.session).filter(|_| summary.replies == 0);
-                if let Some(conversation) = conv.and_then(|conv| conversations.get_mut(&conv)) {
-                    conversation.remove_placeholders(|_, of| of == root);
-                }
-                attention.summaries.on_summary(summary);
+                self.on_thread_summary(summary);
             }
         } else if let Some(alert) = Alert::read(update) {
             self.on_alert(alert);
@@ -236,23 +268,57 @@ impl View {
             if let Some(panel) = panel {
                 panel.on_message_changed(message);
             }
+            // A deleted message may have been a reply in any thread of its room.
             attention
                 .summaries
                 .invalidate(|root| annotations.is_deleted && root.room == message.room);
         } else if MessagesStale::read(update).is_some() || Settings::read(update).is_some() {
-            panel.into_iter().for_each(Panel::reload);
-            attention.summaries.invalidate(|_| true);
+            // Any message may have changed, or which users are ignored.
+            if let Some(panel) = panel {
+                panel.reload();
+            }
+            attention.summaries.invalidate(|_root| true);
         } else if let Some(panel) = panel {
             if let Some(page) = ActivityPage::read(update) {
-                panel.on_page(page, &self.preferences, conversations, &self.session);
+                panel.on_page(page, &self.preferences, &self.conversations, &self.session);
             } else if let Some(list) = ConversationsUpdate::read(update) {
-                list.gone.into_iter().for_each(|room| panel.forget(room));
+                for room in list.gone {
+                    panel.forget(room);
+                }
             }
         }
     }
 
-    /// A reply in a thread doesn't change its conversation's unread count, so the conversation list would not bring back
-    /// one that the user has closed.
+    /// Handles a server's summary of one thread.
+    fn on_thread_summary(&mut self, summary: ThreadSummary) {
+        let room = summary.root.room;
+        let root = MessageRef::from(summary.root);
+
+        // The summary shows whether a change to following this thread has taken effect. It says
+        // nothing about other changes, for which the closure returns `None`.
+        self.attention.items.flags.confirm(room, |change| match change {
+            FlagChange::Follow(thread, follows) if thread == root => {
+                Some(follows == summary.is_following)
+            }
+            _ => None,
+        });
+
+        // A placeholder stands in the timeline for a thread whose first message is gone. A thread
+        // without replies needs none.
+        if summary.replies == 0
+            && let Some(conv) = self.conversations.in_room(room, &self.session)
+            && let Some(conversation) = self.conversations.get_mut(&conv)
+        {
+            conversation.remove_placeholders(|_, thread| thread == root);
+        }
+        self.attention.summaries.on_summary(summary);
+    }
+
+    /// Brings back the conversations that the user has closed, if they are among `rooms` and have
+    /// unread items.
+    ///
+    /// A new message normally does that through the conversation list. A reply in a thread doesn't,
+    /// because it leaves the conversation's unread count unchanged.
     fn reopen_if_unread(&mut self, rooms: &[RoomId]) {
         let has_reopened = self.conversations.reopen(|conv| {
             let room = room_of(conv, self.session.me());
@@ -265,6 +331,8 @@ impl View {
         }
     }
 
+    /// Notifies the user of an alert's message, unless it is deleted or its author is ignored.
+    /// `alerts` also skips a message that the user knows of already.
     fn on_alert(&mut self, alert: Alert) {
         let is_deleted =
             alert.line.identity().is_some_and(|message| self.messages.deleted().contains(&message));
@@ -276,15 +344,21 @@ impl View {
         }
     }
 
-    /// Notifies the user of a message for which the server may send no alert, such as one that is caught up on.
+    /// Notifies the user of a message for which the server may send no alert, such as one that
+    /// arrives while the client catches up. It does nothing during quiet hours or "do not disturb".
     pub(super) fn alert_of(&mut self, conv: ConversationId, line: &Line) {
-        let notified_at = self.conversations.get(&conv).and_then(|c| c.notified_at);
-        if notified_at < Some(line.key()) && !self.preferences.notifications.is_quiet(&self.session)
-        {
-            self.on_alert(Alert::new(line.clone(), None, 0));
+        let last_notified =
+            self.conversations.get(&conv).and_then(|conversation| conversation.notified_at);
+        let is_new = last_notified.is_none_or(|last| last < line.key());
+        if is_new && !self.preferences.notifications.is_quiet(&self.session) {
+            // The room's name is looked up later. Further rounds are reminders of urgent messages.
+            let room_name = None;
+            let round = 0;
+            self.on_alert(Alert::new(line.clone(), room_name, round));
         }
     }
 
+    /// Passes a response to the part of Activity that sent the request.
     pub(super) fn on_attention_response(
         &mut self,
         ticket: Ticket,
@@ -294,7 +368,9 @@ impl View {
     ) {
         let attention = &mut self.attention;
         let failure = response.err();
-        let mut is_refused = false;
+
+        // A failure is shown only if it concerns a change that the user has asked for.
+        let mut shows_failure = false;
         match purpose {
             AttentionRequest::Watch => {
                 if let Some(failure) = failure {
@@ -302,45 +378,36 @@ impl View {
                 }
             }
             AttentionRequest::Flags => {
-                is_refused = attention.items.flags.on_response(ticket, failure, self.session.now());
-                // The next run must not repeat what has been accepted.
+                shows_failure =
+                    attention.items.flags.on_response(ticket, failure, self.session.now());
+                // Unaccepted changes are saved, and the next run must not repeat accepted ones.
                 self.composer.save_later(&self.session);
-                // An update lists only the newest items.
-                attention.panel.iter_mut().for_each(Panel::refresh);
+                // An update lists only the newest items, so the panel can't rely on updates.
+                if let Some(panel) = &mut attention.panel {
+                    panel.refresh();
+                }
             }
             AttentionRequest::Panel => {
-                attention.panel.iter_mut().for_each(|panel| panel.on_response(ticket, failure));
+                if let Some(panel) = &mut attention.panel {
+                    panel.on_response(ticket, failure);
+                }
             }
             AttentionRequest::Summaries => attention.summaries.on_response(failure),
             AttentionRequest::MissingSites => attention.sites.on_response(),
             AttentionRequest::Preferences => {
-                self.preferences.notifications.on_response(ticket, failure.is_none());
-                is_refused = true;
+                let is_accepted = failure.is_none();
+                self.preferences.notifications.on_response(ticket, is_accepted);
+                shows_failure = true;
             }
             AttentionRequest::FirstUnread => {
-                let page = response.map(|answer| {
-                    let Answer::Page(page) = answer else { return Vec::new() };
-                    self.messages.entries_of(
-                        conv,
-                        &page.lines,
-                        &mut self.files.tickets,
-                        &mut self.conversations,
-                        &self.session,
-                    )
-                });
-
-                let has_more = matches!(response, Ok(Answer::Page(page)) if page.more);
-                self.navigation.on_first_unread(
-                    ticket,
-                    page,
-                    has_more,
-                    &mut self.conversations,
-                    &mut self.session,
-                );
+                self.on_first_unread_page(ticket, conv, response);
             }
         }
 
-        if let Some(failure) = failure.filter(|failure| is_refused && **failure != Failure::Ended) {
+        if shows_failure
+            && let Some(failure) = failure
+            && *failure != Failure::Ended
+        {
             let text = if failure.is_certain() {
                 tr!("view-change-failed", "Your change was not saved: {failure}", failure)
             } else {
@@ -348,5 +415,33 @@ impl View {
             };
             self.report_failure(text);
         }
+    }
+
+    /// Passes the page that starts at the first unread message to the navigation.
+    fn on_first_unread_page(
+        &mut self,
+        ticket: Ticket,
+        conv: ConversationId,
+        response: Result<&Answer, &Failure>,
+    ) {
+        let entries = response.map(|answer| {
+            let Answer::Page(page) = answer else { return Vec::new() };
+            self.messages.entries_of(
+                conv,
+                &page.lines,
+                &mut self.files.tickets,
+                &mut self.conversations,
+                &self.session,
+            )
+        });
+
+        let has_newer = matches!(response, Ok(Answer::Page(page)) if page.more);
+        self.navigation.on_first_unread(
+            ticket,
+            entries,
+            has_newer,
+            &mut self.conversations,
+            &mut self.session,
+        );
     }
 }
