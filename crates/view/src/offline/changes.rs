@@ -1,7 +1,12 @@
-//! Sends the queued changes, and shows them before a server has confirmed them.
+//! Sends the queued changes to messages, and shows their effect before a server has confirmed them.
 //!
-//! Like a message, a change gets its ID from a server's clock, and is sent only once that ID is stored. It is sent again
-//! under the same ID until it is answered, so servers apply it once. The client sends it after all earlier messages.
+//! A *change* is an edit, a deletion, a reaction, a vote or a reminder. If the front end works
+//! offline, changes wait in the session's queue (`change_queue.rs`). The front end stores that
+//! queue whenever its *version* has grown, and then reports which version it has stored.
+//!
+//! Like a message, a change gets its ID from a server's clock, and is sent only once the front end
+//! has stored that ID. Every retry has the same ID, even after a restart, so servers apply the
+//! change once. The client sends a change after all earlier messages.
 
 use std::borrow::Cow;
 
@@ -17,16 +22,20 @@ use crate::session::Session;
 const IN_FLIGHT_MAX: usize = 32;
 
 impl Session {
-    /// Gives queued changes their IDs, and sends those whose IDs are stored.
+    /// Gives the oldest queued changes their IDs, and sends those whose IDs the front end has
+    /// stored. Does nothing without a server.
     pub(crate) fn send_queued_changes(&mut self) {
         if self.client().server().is_none() {
             return;
         }
+        // The queue is taken out until the end, because sending borrows the whole session.
         let Some(mut queue) = self.changes.take() else { return };
-        let count = queue.queued.len();
         let next_version = queue.version + 1;
+
+        // Drop the changes that were made under another account.
+        let count_before = queue.queued.len();
         queue.queued.retain(|queued| queued.account == self.me());
-        if queue.queued.len() < count {
+        if queue.queued.len() < count_before {
             queue.version = next_version;
         }
 
@@ -36,8 +45,11 @@ impl Session {
                 queued.version = next_version;
                 queue.version = next_version;
             }
-            if queued.ticket.is_none() && queue.stored.is_none_or(|stored| queued.version <= stored)
-            {
+
+            let is_in_flight = queued.ticket.is_some();
+            // `stored` is `None` if there is no storage to wait for.
+            let is_id_stored = queue.stored.is_none_or(|stored| queued.version <= stored);
+            if !is_in_flight && is_id_stored {
                 let conv = queued.conv.clone().into();
                 let change = queued.change.clone();
                 send_change(conv, queued.message, change, queued.id, self);
@@ -47,44 +59,42 @@ impl Session {
         self.changes = Some(queue);
     }
 
-    /// An entry as it will be after the queued changes, and the most significant of those.
+    /// Returns `entry` as it will be after its queued changes, and the kind of change to show as
+    /// pending, if any. Of several kinds, a deletion comes first, then an edit, then a reaction,
+    /// and then the latest vote or reminder.
     pub(crate) fn with_queued_changes<'a>(
         &self,
         conv: ConversationId,
         entry: &'a RawEntry,
     ) -> (Cow<'a, RawEntry>, Option<PendingChange>) {
         let mut shown = Cow::Borrowed(entry);
-        let mut pending = None;
         let queue = self.changes.as_ref().filter(|queue| !queue.queued.is_empty());
-        let Some((queue, message)) = queue.zip(entry.message()) else { return (shown, pending) };
+        let Some((queue, message)) = queue.zip(entry.message()) else { return (shown, None) };
 
-        let mut lesser = None;
+        // `PendingChange` sorts as reaction < edit < deletion, and `None` sorts before them all.
+        let mut annotation: Option<PendingChange> = None;
+        let mut vote_or_reminder = None;
         for change in queue.of(self.identity(conv, message)) {
-            let kind = match change {
+            match change {
                 Change::Edit(text) => {
                     shown.to_mut().set_text(text);
+                    // The list of mentioned users belongs to the old text.
                     shown.to_mut().mentioned = Default::default();
-                    PendingChange::Edit
+                    annotation = annotation.max(Some(PendingChange::Edit));
                 }
-                Change::Delete => PendingChange::Deletion,
-                Change::Vote { .. } => {
-                    lesser = Some(PendingChange::Vote);
-                    continue;
-                }
-                Change::Remind { .. } => {
-                    lesser = Some(PendingChange::Reminder);
-                    continue;
-                }
+                Change::Delete => annotation = annotation.max(Some(PendingChange::Deletion)),
                 Change::React { emoji, add } => {
                     self.set_own_reaction(&mut shown.to_mut().reactions, emoji, *add);
-                    PendingChange::Reaction
+                    annotation = annotation.max(Some(PendingChange::Reaction));
                 }
-            };
-            pending = pending.max(Some(kind));
+                Change::Vote { .. } => vote_or_reminder = Some(PendingChange::Vote),
+                Change::Remind { .. } => vote_or_reminder = Some(PendingChange::Reminder),
+            }
         }
-        (shown, pending.or(lesser))
+        (shown, annotation.or(vote_or_reminder))
     }
 
+    /// Adds the user to those who reacted with `emoji`, or removes them if `is_added` is false.
     fn set_own_reaction(&self, reactions: &mut Vec<Reaction>, emoji: &str, is_added: bool) {
         let me = self.me();
         let nick = self.my_name();

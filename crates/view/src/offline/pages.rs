@@ -1,13 +1,19 @@
 //! The messages in the offline cache, and the background requests that keep them current. A *page*
-//! is the latest messages of one conversation.
+//! is the latest messages of one conversation. `cache.rs` owns the [`Pages`], passes them the
+//! client's events, and has the front end store them.
 //!
-//! Every page is checked after each connection, because nothing else reveals what was deleted or
-//! has expired in a room that isn't open. The server compares digests of the pages, and only those
-//! that differ are fetched. One request is sent at a time, and only while no other request is
-//! pending.
+//! Live messages and edits are applied to the pages as they arrive. Every page is also *checked*
+//! after each connection, and from time to time, because nothing else reveals what was deleted or
+//! has expired in a room that isn't open. There are three kinds of request:
 //!
-//! A fetched page may consist largely of replies that stay in their threads, which the timeline
-//! hides. A *top-up* then adds as many older messages from outside threads.
+//! - A *comparison* sends digests of several pages, and the server says which of them differ.
+//! - A *fetch* replaces a page that differs or can't be compared.
+//! - A *top-up* may follow a fetch. The timeline hides *thread-only* replies, which are shown only
+//!   in their threads. So if 20 of the fetched messages are thread-only, the top-up adds 20 older
+//!   messages that are not.
+//!
+//! One request is sent at a time, and only while the session has no other request pending. A
+//! response yields a [`Change`], which tells the cache how urgently the pages must be stored.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -33,93 +39,115 @@ use crate::offline::records::Extent;
 use crate::requests::{RequestPurpose, is_temporary};
 use crate::session::{Session, room_of};
 
-/// The most messages of one conversation: a page of the room, and as many replies that stay in
-/// their threads.
+/// The most messages in a page: a full fetch and a full top-up. [`PAGE`] is the usual number of
+/// messages in one request.
 const MESSAGES_MAX: usize = 2 * PAGE as usize;
-/// The most bytes of one conversation's messages.
+/// The most bytes of messages in a page.
 const PAGE_BYTES_MAX: usize = 64 * 1024;
-/// How many messages are requested after a response that took longer than [`SLOW`].
-const SLOW_PAGE: u32 = 10;
-const SLOW: Duration = Duration::from_secs(3);
+/// How many messages are requested at once on a slow connection.
+const SLOW_FETCH_LIMIT: u32 = 10;
+/// A response that takes longer than this shows that the connection is slow.
+const SLOW_RESPONSE: Duration = Duration::from_secs(3);
 /// The pause after a response, as a multiple of the time that it took, and its bounds.
 const PAUSE_FACTOR: u32 = 4;
 const PAUSE_MIN: Duration = Duration::from_millis(200);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// How soon a page that has changed is checked again.
-const REFETCH_MIN: Duration = Duration::from_secs(10);
-/// How soon any page is checked again.
-const REFETCH_MAX: Duration = Duration::from_secs(3600);
+/// The time between two checks of a page that may have missed a change.
+const RECHECK_OUTDATED: Duration = Duration::from_secs(10);
+/// The time between two checks of any other page.
+const RECHECK_CURRENT: Duration = Duration::from_secs(3600);
 
 /// The latest messages of a conversation.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CachedPage {
-    /// Oldest first.
+    /// The messages, oldest first. Other timeline entries, such as joins, are not cached.
     pub(super) lines: Vec<Line>,
+    /// Whether the conversation may have messages before `lines`.
     pub(super) has_older: bool,
-    /// `None` if the page can't be compared or is known to differ, so that it must be fetched.
+    /// Which messages the page holds, as a comparison needs to know. `None` if the page can't be
+    /// compared or is known to differ, so that it must be fetched.
     pub(super) extent: Option<Extent>,
     /// Whether the stored copy differs, or is due to be stored with a new expiry.
     pub(super) is_unsaved: bool,
-    /// When the page was last requested on this connection.
-    requested_at: Option<Time>,
-    /// The last message that the page is known to include.
-    upto: Option<Key>,
-    /// Whether the page may have missed a change since it was requested.
+    /// When the latest comparison or fetch of the page was sent on this connection. `None` makes
+    /// the next check due at once.
+    checked_at: Option<Time>,
+    /// The position of the newest message that the page is known to include.
+    newest_included: Option<Key>,
+    /// Whether the page may have missed a change since its latest check.
     is_outdated: bool,
 }
 
 impl CachedPage {
+    /// A page as it was restored from storage. It has yet to be checked.
     pub(super) fn stored(lines: Vec<Line>, has_older: bool, extent: Option<Extent>) -> Self {
         Self { lines, has_older, extent, ..Self::default() }
     }
 
+    /// An empty page that has yet to be fetched.
     fn unfetched() -> Self {
-        Self::stored(Vec::new(), true, None)
+        Self { has_older: true, ..Self::default() }
     }
 
-    /// The ranges to compare: the part with every message, and the top-up before it, if any.
+    /// The ranges of messages that a comparison sends for this page: first the newer part, which
+    /// has every message, and then the top-up before it, if any. Empty if the page can't be
+    /// compared.
     fn ranges(&self, room: RoomId) -> Vec<MessageRange> {
         let Some(Extent { whole_from, .. }) = self.extent else { return Vec::new() };
-        let count = self.lines.partition_point(|line| line.key() < whole_from);
-        let (older, whole) = self.lines.split_at(count);
-        let top_up = older.first().map(|first| {
-            MessageRange::new(room, first.key(), Some(whole_from), false, digest(older))
+        let top_up_len = self.lines.partition_point(|line| line.key() < whole_from);
+        let (top_up, whole) = self.lines.split_at(top_up_len);
+
+        let top_up_range = top_up.first().map(|first| {
+            let has_thread_only = false;
+            MessageRange::new(room, first.key(), Some(whole_from), has_thread_only, digest(top_up))
         });
-        let whole = MessageRange::new(room, whole_from, None, true, digest(whole));
-        [whole].into_iter().chain(top_up).collect()
+
+        // This range has no end, so that a new message makes it differ.
+        let has_thread_only = true;
+        let whole_range = MessageRange::new(room, whole_from, None, has_thread_only, digest(whole));
+        [whole_range].into_iter().chain(top_up_range).collect()
     }
 
-    fn on_requested(&mut self, now: Time, last: Option<Key>) {
-        self.requested_at = Some(now);
-        self.upto = last;
+    /// Records that a comparison or fetch of this page is being sent. `last_message` is the
+    /// position of the conversation's last message according to the conversation list.
+    fn on_check_sent(&mut self, now: Time, last_message: Option<Key>) {
+        self.checked_at = Some(now);
+        self.newest_included = last_message;
         self.is_outdated = false;
     }
 
-    /// When to check the page next. One that was not requested on this connection is due at once.
+    /// When to check the page next.
     fn due_at(&self) -> Time {
-        let wait = if self.is_outdated { REFETCH_MIN } else { REFETCH_MAX };
-        self.requested_at.map_or(Time::default(), |at| at + wait)
+        let wait = if self.is_outdated { RECHECK_OUTDATED } else { RECHECK_CURRENT };
+        self.checked_at.map_or(Time::default(), |at| at + wait)
     }
 
-    /// Adds messages, and drops the oldest ones over the limits.
+    /// Adds the messages among `lines`, in place of any earlier copies, and applies the limits.
     fn add(&mut self, lines: &[Line]) {
+        // Only messages have an identity.
         for line in lines.iter().filter(|line| line.identity().is_some()) {
-            self.lines.retain(|held| held.identity() != line.identity());
-            let at = self.lines.partition_point(|held| held.key() < line.key());
-            self.lines.insert(at, line.clone());
+            self.lines.retain(|cached| cached.identity() != line.identity());
+            let index = self.lines.partition_point(|cached| cached.key() < line.key());
+            self.lines.insert(index, line.clone());
         }
 
+        self.apply_limits();
+        self.is_unsaved = true;
+    }
+
+    /// Drops the oldest messages until the page is within its limits.
+    fn apply_limits(&mut self) {
         let excess = self.lines.len() - self.count_within_limits();
         self.lines.drain(..excess);
         self.has_older |= excess > 0;
 
+        // The part with every message can't start before the oldest message that is left.
         if excess > 0
             && let Some(extent) = &mut self.extent
             && let Some(first) = self.lines.first()
         {
             extent.whole_from = extent.whole_from.max(first.key());
         }
-        self.is_unsaved = true;
     }
 
     /// How many of the newest messages fit within [`MESSAGES_MAX`] and [`PAGE_BYTES_MAX`].
@@ -136,43 +164,46 @@ impl CachedPage {
         count
     }
 
-    /// Replaces the messages with the response to a request for `limit` of them. Returns `None`,
-    /// and keeps the messages, after a failure that may pass.
+    /// Replaces the messages with the response to a fetch of `limit` messages, and returns how that
+    /// has changed the page. After a failure that may be temporary, it keeps the messages and
+    /// returns `None`.
     fn on_fetched(&mut self, response: Result<&Answer, &Failure>, limit: u32) -> Option<Change> {
         if response.is_err_and(|failure| is_temporary(failure) || !failure.is_certain()) {
             self.is_outdated = true;
             return None;
         }
 
-        let before = std::mem::take(&mut self.lines);
+        let previous = std::mem::take(&mut self.lines);
         self.extent = None;
         self.is_unsaved = true;
 
         // After any other response the page stays empty, because the user can no longer read it.
         if let Ok(Answer::Page(fetched)) = response {
-            let first = fetched.lines.first().filter(|_| fetched.more);
-            self.extent = Some(Extent {
-                whole_from: first.map_or(Key::MIN, Line::key),
-                is_short: fetched.more && limit < PAGE,
-            });
-            self.has_older = fetched.more;
+            let has_older = fetched.more;
+            let whole_from = match fetched.lines.first() {
+                Some(first) if has_older => first.key(),
+                _ => Key::MIN,
+            };
+            self.extent = Some(Extent { whole_from, is_short: has_older && limit < PAGE });
+            self.has_older = has_older;
             self.add(&fetched.lines);
         }
 
         let whole_from = self.extent.map_or(Key::MIN, |extent| extent.whole_from);
-        let newest_missing = before.iter().rfind(|line| !self.lines.contains(line));
+        let newest_missing = previous.iter().rfind(|line| !self.lines.contains(line));
         Some(match newest_missing {
             None => Change::Addition,
-            // Newer messages have displaced it.
+            // The messages that are missing now were only displaced by newer ones.
             Some(missing) if missing.key() < whole_from => Change::Replacement,
+            // A message was deleted or changed, so its stored copy has to go.
             Some(_) => Change::Removal,
         })
     }
 
     fn remove(&mut self, is_gone: impl Fn(&Line) -> bool) {
-        let before = self.lines.len();
+        let count_before = self.lines.len();
         self.lines.retain(|line| !is_gone(line));
-        self.is_unsaved |= self.lines.len() < before;
+        self.is_unsaved |= self.lines.len() < count_before;
     }
 }
 
@@ -186,22 +217,27 @@ struct Request {
 
 #[derive(Clone, Debug)]
 enum RequestKind {
+    /// Asks the server which pages differ from its messages.
     Compare {
-        /// The conversation of each range.
+        /// The conversation of each range in the request. A page with a top-up has two ranges.
         conversations: Vec<ConversationId>,
-        /// The server's result for each range, once it has arrived.
+        /// Whether each range differs. Empty until the server has sent its result.
         is_changed: Vec<bool>,
     },
+    /// Requests a conversation's latest messages, to replace its page.
     Fetch {
         conv: ConversationId,
+        /// How many messages were requested.
         limit: u32,
+        /// Whether `conv` was the active conversation when the request was sent.
         is_active: bool,
     },
-    /// Adds older messages to a page that has replies which stay in their threads.
+    /// Requests older messages for a page that has thread-only replies.
     TopUp(ConversationId),
 }
 
 impl Request {
+    /// Whether this request is a fetch or a top-up for the conversation `wanted`.
     fn fetches(&self, wanted: ConversationId) -> bool {
         match self.kind {
             RequestKind::Fetch { conv, .. } | RequestKind::TopUp(conv) => conv == wanted,
@@ -210,6 +246,7 @@ impl Request {
     }
 }
 
+/// The pages of all cached conversations, and the schedule of their checks.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pages {
     pub(super) all: BTreeMap<ConversationId, CachedPage>,
@@ -218,33 +255,37 @@ pub(super) struct Pages {
     paused_until: Time,
     /// When the next request is due, if nothing else holds it back.
     wake_at: Option<Time>,
-    /// When the session attached, until it is first idle. The time in between gives the first
-    /// estimate for `is_slow`.
+    /// When the session attached to its server, until the session is first idle. How long that took
+    /// gives the first estimate for `is_slow`.
     attached_at: Option<Time>,
-    /// Whether the last response took longer than [`SLOW`].
+    /// Whether the last response took longer than [`SLOW_RESPONSE`].
     is_slow: bool,
 }
 
 impl Pages {
+    /// When [`Self::request_next`] should be called next.
     pub(super) const fn deadline(&self) -> Option<Time> {
         self.wake_at
     }
 
+    /// Makes every page due for a check, because the session has a new connection.
     pub(super) fn on_attached(&mut self, now: Time) {
         for page in self.all.values_mut() {
-            page.requested_at = None;
+            page.checked_at = None;
         }
         self.attached_at = Some(now);
         self.paused_until = now;
     }
 
-    /// Keeps pages for exactly these conversations, and notes which lack their last message.
+    /// Keeps pages for exactly the `wanted` conversations. A page counts as outdated if the
+    /// conversation list has a newer message than the page includes.
     pub(super) fn track(&mut self, wanted: &[ConversationId], conversations: &Conversations) {
-        let mut before = std::mem::take(&mut self.all);
+        let mut previous = std::mem::take(&mut self.all);
         for conv in wanted {
-            let mut page = before.remove(conv).unwrap_or_else(CachedPage::unfetched);
-            page.is_outdated |=
-                conversations.get(conv).is_some_and(|conversation| conversation.last > page.upto);
+            let mut page = previous.remove(conv).unwrap_or_else(CachedPage::unfetched);
+            let last_message = conversations.get(conv).and_then(|conversation| conversation.last);
+            // `None` is less than any position.
+            page.is_outdated |= last_message > page.newest_included;
             self.all.insert(*conv, page);
         }
     }
@@ -255,48 +296,61 @@ impl Pages {
         }
     }
 
-    /// A room that wasn't open has sent no events, so its page is checked at once.
+    /// Handles the opening of a room. The server sent no events while the room wasn't open, so an
+    /// outdated page is checked at once.
     pub(super) fn on_opened(&mut self, conv: ConversationId) {
         if let Some(page) = self.all.get_mut(&conv).filter(|page| page.is_outdated) {
-            page.requested_at = None;
+            page.checked_at = None;
         }
     }
 
-    /// The page to which a live event applies. A response that is under way may lack that event.
-    fn live(&mut self, conv: ConversationId) -> Option<&mut CachedPage> {
+    /// Returns the page to which a live event is about to be applied. If messages are being fetched
+    /// for that page, it also marks the page as outdated, because the response may lack the event.
+    fn begin_live_change(&mut self, conv: ConversationId) -> Option<&mut CachedPage> {
         let page = self.all.get_mut(&conv)?;
         page.is_outdated |= self.request.as_ref().is_some_and(|request| request.fetches(conv));
         Some(page)
     }
 
+    /// Adds a message that has just arrived to its conversation's page.
     pub(super) fn on_message(&mut self, conv: ConversationId, line: &Line) {
-        // Until it is fetched, messages may be missing between the page and this one.
-        let Some(page) = self.live(conv).filter(|page| page.requested_at.is_some()) else { return };
-        if !page.has_older || page.lines.first().is_none_or(|first| first.key() <= line.key()) {
+        let Some(page) = self.begin_live_change(conv) else { return };
+        // Until the page is checked, messages may be missing between its end and the new one.
+        if page.checked_at.is_none() {
+            return;
+        }
+
+        // A message that arrives late may belong among the older ones that the page leaves out.
+        let is_before_page =
+            page.has_older && page.lines.first().is_some_and(|first| line.key() < first.key());
+        if !is_before_page {
             page.add(std::slice::from_ref(line));
-            page.upto = page.upto.max(Some(line.key()));
+            page.newest_included = page.newest_included.max(Some(line.key()));
         }
     }
 
+    /// Applies an edit, a reaction or a deletion to the cached copy of its message.
     pub(super) fn on_update(&mut self, conv: ConversationId, update: &MessageUpdate) {
-        let Some(page) = self.live(conv) else { return };
+        let Some(page) = self.begin_live_change(conv) else { return };
         let is_target = |line: &Line| line.identity() == Some(update.message);
         if update.annotations.is_deleted {
             page.remove(is_target);
         } else if let Some(line) = page.lines.iter_mut().find(|line| is_target(line)) {
             line.event = Arc::new(line.event.with_annotations(&update.annotations));
             // The message may have grown, so apply the limits again.
-            page.add(&[]);
+            page.apply_limits();
+            page.is_unsaved = true;
         }
     }
 
     pub(super) fn remove_message(&mut self, conv: ConversationId, message: Identity) {
-        if let Some(page) = self.live(conv) {
+        if let Some(page) = self.begin_live_change(conv) {
             page.remove(|line| line.identity() == Some(message));
         }
     }
 
-    /// Empties a page, and has it fetched again.
+    /// Empties a page, and has it fetched again. The response to a fetch or top-up that is under
+    /// way will be ignored.
     pub(super) fn discard(&mut self, conv: ConversationId) {
         self.request.take_if(|request| request.fetches(conv));
         if let Some(page) = self.all.get_mut(&conv) {
@@ -311,14 +365,13 @@ impl Pages {
         }
     }
 
-    /// Holds back requests until [`Self::request_next`] is called again.
+    /// Clears the deadline while no request can be sent. [`Self::request_next`] sets it again.
     pub(super) const fn suspend(&mut self) {
         self.wake_at = None;
     }
 
-    /// Compares or fetches the most important pages that are due. Those that have waited longest
-    /// come first, then the active conversation's, then those that have messages, and among them
-    /// the most recent.
+    /// Sends a comparison or a fetch for the most important pages that are due. If it is too early
+    /// for that, sets the deadline instead.
     pub(super) fn request_next(&mut self, conversations: &Conversations, session: &mut Session) {
         let now = session.now();
         self.wake_at = None;
@@ -326,50 +379,68 @@ impl Pages {
             return;
         }
 
-        if let Some(at) = self.attached_at.take() {
-            self.is_slow = now.since(at) > SLOW;
+        if let Some(attached_at) = self.attached_at.take() {
+            self.is_slow = now.since(attached_at) > SLOW_RESPONSE;
         }
 
-        let first_due = self.all.values().map(CachedPage::due_at).min();
-        self.wake_at = first_due.map(|at| at.max(self.paused_until)).filter(|at| *at > now);
-        if self.wake_at.is_some() {
+        let Some(first_due) = self.all.values().map(CachedPage::due_at).min() else { return };
+        let send_at = first_due.max(self.paused_until);
+        if send_at > now {
+            self.wake_at = Some(send_at);
             return;
         }
 
         self.all.retain(|conv, _| conversations.get(conv).is_some());
-        let mut due: Vec<_> = self.all.iter().filter(|(_, page)| page.due_at() <= now).collect();
-        due.sort_by_cached_key(|(conv, page)| {
-            let is_active = conversations.active_id() == Some(**conv);
-            let last = conversations.get(conv).and_then(|conversation| conversation.last);
-            (page.requested_at, Reverse((is_active, !page.lines.is_empty(), last)))
-        });
-
-        let can_compare = |page: &CachedPage| {
-            // A page that was kept short is fetched in full once the connection is fast again.
-            let is_long_enough = |extent: Extent| self.is_slow || !extent.is_short;
-            session.server_minor() >= Some(COMPARE_SINCE) && page.extent.is_some_and(is_long_enough)
+        let due = self.due_pages(now, conversations);
+        let Some(&(&first_conv, first_page)) = due.first() else {
+            // Only pages whose conversations are gone were due. Look at the others again shortly.
+            self.wake_at = Some(now + PAUSE_MIN);
+            return;
         };
 
-        let kind = match due.first() {
-            None => {
-                self.wake_at = first_due.map(|_| now + PAUSE_MIN);
-                return;
-            }
-            Some((_, page)) if can_compare(page) => {
-                let comparable = due.iter().filter(|(_, page)| can_compare(page));
-                let comparable: Vec<_> = comparable.map(|(conv, _)| **conv).collect();
-                self.compare(&comparable, conversations, session)
-            }
-            Some(&(&conv, _)) => {
-                let Some(conversation) = conversations.get(&conv) else { return };
-                let is_active = conversations.active_id() == Some(conv);
-                self.fetch(conv, conversation, is_active, session)
-            }
+        let kind = if self.can_compare(first_page, session) {
+            let comparable: Vec<ConversationId> = due
+                .iter()
+                .filter(|(_, page)| self.can_compare(page, session))
+                .map(|(conv, _)| **conv)
+                .collect();
+            self.compare(&comparable, conversations, session)
+        } else {
+            let Some(conversation) = conversations.get(&first_conv) else { return };
+            let is_active = conversations.active_id() == Some(first_conv);
+            self.fetch(first_conv, conversation, is_active, session)
         };
         self.request = Some(Request { ticket: session.last_ticket(), sent_at: now, kind });
     }
 
-    /// Sends the digests of as many of these pages as fit into a request. `due` must not be empty.
+    /// The pages that are due for a check. The unchecked ones come first, and then those whose last
+    /// check is longest ago. Ties go to the active conversation, then to pages that have messages,
+    /// and then to the conversation with the most recent message.
+    fn due_pages(
+        &self,
+        now: Time,
+        conversations: &Conversations,
+    ) -> Vec<(&ConversationId, &CachedPage)> {
+        let mut due: Vec<_> = self.all.iter().filter(|(_, page)| page.due_at() <= now).collect();
+        due.sort_by_cached_key(|(conv, page)| {
+            let is_active = conversations.active_id() == Some(**conv);
+            let has_messages = !page.lines.is_empty();
+            let last_message = conversations.get(conv).and_then(|conversation| conversation.last);
+            (page.checked_at, Reverse((is_active, has_messages, last_message)))
+        });
+        due
+    }
+
+    /// Whether a comparison is enough to check `page`. Otherwise it has to be fetched.
+    fn can_compare(&self, page: &CachedPage, session: &Session) -> bool {
+        let Some(extent) = page.extent else { return false };
+        // A page that was kept short is fetched in full once the connection is fast again.
+        let is_long_enough = self.is_slow || !extent.is_short;
+        session.server_minor() >= Some(COMPARE_SINCE) && is_long_enough
+    }
+
+    /// Sends a comparison of as many of the `due` conversations' pages as fit into a request. `due`
+    /// must not be empty.
     fn compare(
         &mut self,
         due: &[ConversationId],
@@ -377,24 +448,25 @@ impl Pages {
         session: &mut Session,
     ) -> RequestKind {
         let mut ranges = Vec::new();
-        let mut compared = Vec::new();
+        let mut range_conversations = Vec::new();
         for conv in due {
             let Some(page) = self.all.get_mut(conv) else { continue };
-            let of_page = page.ranges(room_of(*conv, session.me()));
-            if ranges.len() + of_page.len() > RANGES_MAX {
+            let page_ranges = page.ranges(room_of(*conv, session.me()));
+            if ranges.len() + page_ranges.len() > RANGES_MAX {
                 break;
             }
 
-            ranges.extend(of_page);
+            ranges.extend(page_ranges);
             // Record the conversation once for each of its ranges.
-            compared.resize(ranges.len(), *conv);
-            let last = conversations.get(conv).and_then(|conversation| conversation.last);
-            page.on_requested(session.now(), last);
+            range_conversations.resize(ranges.len(), *conv);
+            let last_message = conversations.get(conv).and_then(|conversation| conversation.last);
+            page.on_check_sent(session.now(), last_message);
         }
         session.request_feature(due[0], RequestPurpose::Background, &CompareMessages::new(ranges));
-        RequestKind::Compare { conversations: compared, is_changed: Vec::new() }
+        RequestKind::Compare { conversations: range_conversations, is_changed: Vec::new() }
     }
 
+    /// Sends a fetch of a conversation's latest messages.
     fn fetch(
         &mut self,
         conv: ConversationId,
@@ -403,27 +475,31 @@ impl Pages {
         session: &mut Session,
     ) -> RequestKind {
         if let Some(page) = self.all.get_mut(&conv) {
-            page.on_requested(session.now(), conversation.last);
+            page.on_check_sent(session.now(), conversation.last);
         }
 
-        let of = match conv {
+        let target = match conv {
             ConversationId::Room(room) => Target::Room(conversation.room_reference(room)),
             ConversationId::Person(account) => Target::Account(account),
         };
-        let limit = self.page_size();
+        let limit = self.fetch_limit();
         let purpose = RequestPurpose::Background;
+        // Only `read` includes the history that was imported into a direct conversation.
         if session.imported.has_history(conv) {
             session.read(conv, purpose, Selection::Before { key: Key::MAX, limit });
         } else {
-            session.request(conv, purpose, ClientRequest::History { of, before: None, limit });
+            let request = ClientRequest::History { of: target, before: None, limit };
+            session.request(conv, purpose, request);
         }
         RequestKind::Fetch { conv, limit, is_active }
     }
 
-    const fn page_size(&self) -> u32 {
-        if self.is_slow { SLOW_PAGE } else { PAGE }
+    /// The most messages to request at once.
+    const fn fetch_limit(&self) -> u32 {
+        if self.is_slow { SLOW_FETCH_LIMIT } else { PAGE }
     }
 
+    /// Holds the result of a comparison, which arrives as an update, until the response follows.
     pub(super) fn on_compared(&mut self, result: ChangedRanges) {
         if let Some(Request { kind: RequestKind::Compare { is_changed, .. }, .. }) =
             &mut self.request
@@ -432,7 +508,8 @@ impl Pages {
         }
     }
 
-    /// Handles the response to any request. Returns `None` if it has changed no page.
+    /// Handles a response, and returns how it has changed the pages. Returns `None` if there is
+    /// nothing new to store, as for the response to a request of another part of the view.
     pub(super) fn on_response(
         &mut self,
         ticket: Ticket,
@@ -441,35 +518,29 @@ impl Pages {
     ) -> Option<Change> {
         let request = self.request.take_if(|request| request.ticket == ticket)?;
         let took = session.now().since(request.sent_at);
-        self.is_slow = took > SLOW;
+        self.is_slow = took > SLOW_RESPONSE;
         self.paused_until = session.now() + (took * PAUSE_FACTOR).clamp(PAUSE_MIN, PAUSE_MAX);
 
         match request.kind {
             RequestKind::Compare { conversations, is_changed } => {
-                for (position, conv) in conversations.iter().enumerate() {
-                    let Some(page) = self.all.get_mut(conv) else { continue };
-                    // After a failure there are no results, and fetching decides.
-                    if is_changed.get(position) == Some(&false) {
-                        page.is_unsaved = true;
-                    } else {
-                        page.extent = None;
-                        page.requested_at = None;
-                    }
-                }
+                self.apply_comparison(&conversations, &is_changed);
                 Some(Change::Addition)
             }
             RequestKind::Fetch { conv, limit, is_active } => {
                 let change = self.all.get_mut(&conv)?.on_fetched(response, limit)?;
-                if self.top_up(conv, session) {
+                if let Some(selection) = self.top_up_selection(conv) {
+                    session.read(conv, RequestPurpose::Background, selection);
                     let kind = RequestKind::TopUp(conv);
                     self.request = Some(Request { ticket: session.last_ticket(), kind, ..request });
                 }
-                // What a front end has derived from the active conversation's page is out of date.
+                // A front end may have stored something that it derived from the active
+                // conversation's page. Anything above an `Addition` has that deleted.
                 Some(if is_active { change.max(Change::Replacement) } else { change })
             }
             RequestKind::TopUp(conv) => {
                 let page = self.all.get_mut(&conv)?;
                 let Ok(Answer::Page(fetched)) = response else {
+                    // The top-up has failed, so the next check starts over with a fetch.
                     page.extent = None;
                     page.is_outdated = true;
                     return None;
@@ -482,19 +553,36 @@ impl Pages {
         }
     }
 
-    /// Requests as many older messages of the room as the page has replies that stay in their
-    /// threads. Returns whether a request was sent.
-    fn top_up(&self, conv: ConversationId, session: &mut Session) -> bool {
-        let Some(page) = self.all.get(&conv).filter(|page| page.has_older) else { return false };
-        let in_threads = page.lines.iter().filter(|line| is_thread_only(line)).count();
-        let limit = u32::try_from(in_threads).unwrap_or(PAGE).min(self.page_size());
+    /// Applies the result of a comparison. Both slices have one element for each range, except that
+    /// `is_changed` is empty after a failure.
+    fn apply_comparison(&mut self, range_conversations: &[ConversationId], is_changed: &[bool]) {
+        for (index, conv) in range_conversations.iter().enumerate() {
+            let Some(page) = self.all.get_mut(conv) else { continue };
+            let is_confirmed = is_changed.get(index) == Some(&false);
+            if is_confirmed {
+                // Storing the page again renews its expiry.
+                page.is_unsaved = true;
+            } else {
+                // Make a fetch due at once.
+                page.extent = None;
+                page.checked_at = None;
+            }
+        }
+    }
+
+    /// The messages to request in a top-up: as many older ones as the page has thread-only replies.
+    /// `None` if the page needs no top-up.
+    fn top_up_selection(&self, conv: ConversationId) -> Option<Selection> {
+        let page = self.all.get(&conv).filter(|page| page.has_older)?;
+        let thread_only_count = page.lines.iter().filter(|line| is_thread_only(line)).count();
+        let limit = u32::try_from(thread_only_count).unwrap_or(PAGE).min(self.fetch_limit());
         if limit == 0 {
-            return false;
+            return None;
         }
 
-        let Some(key) = page.lines.first().map(Line::key) else { return false };
-        session.read(conv, RequestPurpose::Background, Selection::RoomBefore { key, limit });
-        true
+        // `RoomBefore` leaves out thread-only replies.
+        let key = page.lines.first()?.key();
+        Some(Selection::RoomBefore { key, limit })
     }
 }
 

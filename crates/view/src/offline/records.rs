@@ -1,8 +1,9 @@
-//! The stored form of the offline cache, which `cache` writes and restores.
+//! The stored form of the offline cache, which `cache.rs` writes and restores.
 //!
-//! There is one [`Record`] for the conversation list, one for full names, and two for each
-//! conversation: its latest messages (its *page*) and its details. The front end stores each record
-//! as bytes under its key.
+//! There is one [`Record`] for the conversation list, one for users' full names, and up to two for
+//! each conversation: its latest messages (its *page*), and its topic and members (its *details*).
+//! The front end stores each record as bytes, under a string such as `page of room …`. That string
+//! is the record's *storage key*, and has nothing to do with a timeline's [`Key`].
 
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::room::policy::Door;
@@ -23,46 +24,53 @@ use crate::session::Session;
 /// replaces them.
 const VERSION: u8 = 1;
 
-/// The key of the [`List`].
+/// The storage key of the [`List`].
 pub(super) const LIST_KEY: &str = "list";
-/// The key of the full names.
+/// The storage key of the full names.
 pub(super) const NAMES_KEY: &str = "names";
 
 /// One stored value. Variants are encoded by position, so the obsolete ones have to stay.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Record {
     List(List),
-    /// A page as it was stored before pages were compared. The fields are the first three of
-    /// `Page`. Such a page is still shown, but has to be fetched again.
+    /// An obsolete form of `Page`, with only `conv`, `lines` and `has_older`. Such a page is still
+    /// shown, but has to be fetched again.
     EarlierPage(SavedConversationId, Vec<Line>, bool),
+    /// A conversation's details.
     Room(SavedConversationId, RoomDetails),
-    /// Names as they were stored before there were external members. They are ignored.
+    /// An obsolete form of `Names`, which did not mark external members. It is ignored.
     EarlierNames,
+    /// The full names of the users whose profiles were loaded.
     Names(Vec<StoredName>),
     /// A conversation's latest messages, oldest first.
     Page {
         conv: SavedConversationId,
         lines: Vec<Line>,
+        /// Whether the conversation has messages before `lines`.
         has_older: bool,
+        /// `None` if the page has to be fetched again, instead of being compared with the server's
+        /// messages.
         extent: Option<Extent>,
     },
 }
 
-/// Which of a conversation's messages a page holds.
+/// Describes which of a conversation's messages a page holds, so that a server can check whether
+/// the page is still current.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct Extent {
-    /// From this key on, the page has every message. Before that, it lacks the replies that stay in
-    /// their threads.
+    /// From this position on, the page has every message. Before it, the page lacks the replies
+    /// that are shown only in their threads.
     pub(super) whole_from: Key,
     /// Whether the page has fewer messages than usual, because the connection was slow.
     pub(super) is_short: bool,
 }
 
-/// The account and its conversations.
+/// The user's account and conversation list.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct List {
     pub(super) account: AccountId,
-    /// The updates that decide how conversations are shown, such as who is blocked.
+    /// The server's updates that decide how conversations are shown, such as who is blocked. They
+    /// are applied again when the cache is restored.
     pub(super) updates: Vec<RawUpdate>,
     pub(super) conversations: Vec<Listing>,
 }
@@ -73,10 +81,15 @@ pub(super) struct Listing {
     pub(super) id: SavedConversationId,
     pub(super) name: String,
     join_policy: Door,
+    /// The user's rank in the room, if a server has sent it.
     rank: Option<Rank>,
+    /// Why the user cannot post. Empty if they can.
     read_only_reason: String,
+    /// The number of unread messages.
     unread: u8,
+    /// The number of unread mentions.
     mentions: u8,
+    /// The position of the last message.
     last: Option<Key>,
 }
 
@@ -84,11 +97,13 @@ pub(super) struct Listing {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct RoomDetails {
     topic: String,
+    /// The number of members, of whom `members` may list only some.
     total: u32,
     /// Each member's account, nickname and rank.
     members: Vec<(AccountId, String, Rank)>,
 }
 
+/// The storage key of a conversation's page.
 pub(super) fn page_key(conv: ConversationId) -> String {
     match conv {
         ConversationId::Room(room) => format!("page of room {room}"),
@@ -96,11 +111,13 @@ pub(super) fn page_key(conv: ConversationId) -> String {
     }
 }
 
+/// The storage key of a conversation's details.
 pub(super) fn details_key(conv: ConversationId) -> String {
     format!("details for {}", page_key(conv))
 }
 
 impl Record {
+    /// This record's storage key.
     pub(super) fn key(&self) -> String {
         match self {
             Self::List(_) => LIST_KEY.to_owned(),
@@ -114,12 +131,15 @@ impl Record {
         chatty_protocol::types::to_bytes(&(VERSION, self))
     }
 
+    /// Decodes a stored record. Returns `None` if it is damaged or of another version.
     pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
         postcard::from_bytes(bytes.strip_prefix(&[VERSION])?).ok()
     }
 }
 
 impl Listing {
+    /// The listing of a conversation. Its counts include the conversation's unread `items` in
+    /// Activity, the user's list of mentions and replies.
     pub(super) fn of(
         conv: ConversationId,
         conversation: &Conversation,
@@ -140,8 +160,10 @@ impl Listing {
         }
     }
 
+    /// Copies the stored values into `conversation`.
     pub(super) fn restore(self, conversation: &mut Conversation) {
         conversation.name = self.name;
+        // Only conversations that a server has listed are stored, so the ID is not a guess.
         conversation.has_its_id = true;
         conversation.join_policy = self.join_policy;
         conversation.rank = self.rank;
@@ -166,8 +188,9 @@ impl RoomDetails {
         }
     }
 
+    /// Copies the stored topic and members into `conversation`. Every member is shown as offline.
     pub(super) fn restore(self, conversation: &mut Conversation) {
-        let member = |(account, nick, rank): (AccountId, String, Rank)| Member {
+        let offline_member = |(account, nick, rank): (AccountId, String, Rank)| Member {
             account,
             nick,
             role: rank.into(),
@@ -175,7 +198,7 @@ impl RoomDetails {
             tag: crate::model::author_tag(account),
             is_external: false,
         };
-        let people = self.members.into_iter().map(member).collect();
+        let people = self.members.into_iter().map(offline_member).collect();
         conversation.members = MemberList { total: self.total, online: 0, people };
         conversation.topic = RoomTopic::of(&self.topic, &[]);
     }

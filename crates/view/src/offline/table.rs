@@ -1,47 +1,74 @@
-//! What each action does without a server. There is no default, so a new action doesn't compile until it is listed here.
+//! The table of what each action does while there is no server.
+//!
+//! `view/prompts.rs` looks up an action's [`Row`] before it performs the action, and a test checks
+//! that `docs/reference/offline.md` matches the table. There is no default, so a new action doesn't
+//! compile until it is listed here.
+//!
+//! An action that fails may be shown as a *prompt*, which is a notice outside the timeline. Its
+//! [`Subject`] gives the prompt its title.
 
 use Offline::{Disabled, DisabledInForm, Local, Queued, Typed, Waits};
 
 use crate::{model, tr};
 
+/// What an action does while there is no server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Offline {
-    /// It needs no server.
+    /// The action needs no server.
     Local,
-    /// It loads something, logs in, or reports this device's state, once there is a server. A restart forgets it.
+    /// The action takes effect once there is a server, unless the front end restarts first. Such an
+    /// action loads something, logs in, or reports this device's state.
     Waits,
-    /// It is stored, and is sent by this run or a later one.
+    /// The action is stored, and is sent by this run of the front end or a later one.
     Queued,
-    /// A message is queued. A command that needs a server fails at once, and stays in the composer.
+    /// The action submits typed text. A message is queued. A command that needs a server fails at
+    /// once, and stays in the composer.
     Typed,
-    /// It fails at once, with a prompt that names it.
+    /// The action fails at once, with a prompt about this subject.
     Disabled(Subject),
-    /// It fails at once, and its form shows the reason.
+    /// The action fails at once, and the form that it came from shows the reason.
     DisabledInForm,
 }
 
+/// One action's row in the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Row {
+    /// The action's enum and variant, such as `PollAction::Close`.
     pub(crate) name: &'static str,
     pub(crate) offline: Offline,
 }
 
+/// Implements `row()` for each enum of actions, and lists all rows in `ROWS` for the tests.
+///
+/// ```text
+/// Action contains [Poll] {
+///     Local => Open, Quit;
+/// }
+/// ```
+///
+/// This says that `Action::Open` and `Action::Quit` are [`Offline::Local`]. The variants after
+/// `contains` each wrap another enum of actions, whose own block in the table decides.
 macro_rules! table {
-    ($($kind:ident $(contains [$($nested:ident),*])? { $($rule:expr => $($action:ident),*;)* })*) => {
-        $(impl model::$kind {
+    ($(
+        $enum_name:ident $(contains [$($nested:ident),*])? {
+            $($rule:expr => $($variant:ident),*;)*
+        }
+    )*) => {
+        $(impl model::$enum_name {
             pub(crate) fn row(&self) -> Row {
                 match self {
                     $($(Self::$nested(inner) => inner.row(),)*)?
-                    $($(Self::$action { .. } => table!(@row $kind $action $rule),)*)*
+                    $($(Self::$variant { .. } => table!(@row $enum_name $variant $rule),)*)*
                 }
             }
         })*
 
         #[cfg(test)]
-        pub(crate) const ROWS: &[Row] = &[$($($(table!(@row $kind $action $rule),)*)*)*];
+        pub(crate) const ROWS: &[Row] = &[$($($(table!(@row $enum_name $variant $rule),)*)*)*];
     };
-    (@row $kind:ident $action:ident $rule:expr) => {
-        Row { name: concat!(stringify!($kind), "::", stringify!($action)), offline: $rule }
+    // Builds one row for the arm above.
+    (@row $enum_name:ident $variant:ident $rule:expr) => {
+        Row { name: concat!(stringify!($enum_name), "::", stringify!($variant)), offline: $rule }
     };
 }
 
@@ -111,8 +138,9 @@ table! {
         DisabledInForm => Change;
     }
     AppAction {
-        // Each says so where the user is looking, and a form can be closed at any time.
+        // Without a server, each of these shows an error of its own where the user is looking.
         Local => Use, OpenHome, CloseHome, Refresh, Shortcut;
+        // An app's form can be closed at any time.
         Local => Dismiss, Close;
         Waits => Load;
         Disabled(Subject::Button) => Click, ClickConfirmed;
@@ -147,9 +175,9 @@ table! {
         DisabledInForm => Register, ChangePassword, CreateResetLink, RevokeDevice, Invite,
             RevokeInvitation, RevokeAllInvitations, SetChatName, Suspend, Unsuspend, ReleaseName,
             DeleteAccount, SetClusterRole, AppointModerator, CreateRoom, Restrict, CreateCredential,
-            CreatePagingWebhook,
-            RevokeCredential, ClaimIdentity, AssignIdentity, SetRestriction, ChangeSetting,
-            SetAdministrator, UnlinkProvider, DeleteRoom, InviteExternal, SetExternal;
+            CreatePagingWebhook, RevokeCredential, ClaimIdentity, AssignIdentity, SetRestriction,
+            ChangeSetting, SetAdministrator, UnlinkProvider, DeleteRoom, InviteExternal,
+            SetExternal;
     }
     SecurityAction {
         Local => PrepareFactor, ForgetSecrets;
@@ -164,6 +192,7 @@ table! {
 /// What a failed action was about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Subject {
+    /// Any change, for a failure that has no more specific subject.
     Change,
     Leave,
     Notifications,
@@ -184,6 +213,7 @@ pub(crate) enum Subject {
 }
 
 impl Subject {
+    /// The translated title of the prompt that reports the failure.
     pub(crate) fn failure(self) -> String {
         match self {
             Self::Change => tr!("failed-change", "Couldn't confirm your last change."),
