@@ -3,8 +3,13 @@
 //!
 //! [`People`] routes actions and updates to its parts: `profiles` loads the profiles on screen,
 //! `directory` searches for users, `images` fetches the emoji, and `changes` sends the user's
-//! changes. A *status* is the emoji and text that a user has set, and a *pause* is a period in
-//! which they have paused their notifications.
+//! changes. The result is a [`PeopleState`]. It is not part of the snapshot: a front end reads it
+//! again whenever [`People::version`] has changed.
+//!
+//! A *status* is the emoji and text that a user has set, and a *pause* is a period in which they
+//! have paused their notifications. Both depend on the time, so a timer fires when a status ends,
+//! or a pause starts or ends. An *external member* is a user from outside the organization, whose
+//! access is limited. Front ends label them as such.
 
 mod changes;
 mod directory;
@@ -32,13 +37,14 @@ use crate::model::{
 };
 use crate::preferences::Preferences;
 use crate::requests::{PeopleRequest, RequestPurpose, is_temporary};
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 
-/// The delay before a read that timed out is sent again.
+/// The delay before a request for data is sent again after a temporary failure.
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 /// The longest delay of a timer. A status may end arbitrarily far in the future.
 const TIMER_MAX: Duration = Duration::from_secs(6 * 3600);
 
+/// The part of the view that knows about other users.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct People {
     pub(crate) profiles: Profiles,
@@ -50,13 +56,14 @@ pub(crate) struct People {
     /// Whether the current or last server has no profiles.
     is_server_too_old: bool,
     /// When the next status ends, or the next pause starts or ends.
-    expiry: Option<Time>,
-    /// Grows whenever the rendered state may have changed.
+    status_timer_at: Option<Time>,
+    /// Grows whenever the result of [`Self::render`] may have changed.
     version: u64,
 }
 
+/// Sends a request whose response goes to [`People::on_response`].
 fn send(purpose: PeopleRequest, request: &impl Feature, session: &mut Session) {
-    session.request_feature(ConversationId::default(), RequestPurpose::People(purpose), request);
+    session.request_feature(NO_CONVERSATION, RequestPurpose::People(purpose), request);
 }
 
 impl People {
@@ -76,7 +83,8 @@ impl People {
         self.change = LatestChange::default();
     }
 
-    /// Forgets everyone, and fetches those who are shown again.
+    /// Forgets all profiles and search results, and fetches those on screen again. This is for a
+    /// user who has become an external member, and may no longer see everyone.
     pub(crate) fn reload(&mut self, session: &Session) {
         self.profiles.reset();
         self.searches.reset();
@@ -84,6 +92,7 @@ impl People {
         self.on_changed(session);
     }
 
+    /// Whether the front end shows profiles, and the session has a server that supports them.
     pub(crate) fn can_fetch(&self, session: &Session) -> bool {
         self.is_enabled && !self.is_server_too_old && session.client().server().is_some()
     }
@@ -103,7 +112,8 @@ impl People {
         }
     }
 
-    /// Adds a user's profile to the result of `/whois`.
+    /// Requests a user's profile for `/whois`. The response adds a summary of the profile to the
+    /// timeline of `conv`.
     pub(crate) fn whois(
         &mut self,
         conv: ConversationId,
@@ -111,26 +121,31 @@ impl People {
         session: &mut Session,
     ) {
         if self.can_fetch(session) {
-            let request = self.profiles.request(vec![account], Vec::new());
+            let no_nicks = Vec::new();
+            let request = self.profiles.begin_request(vec![account], no_nicks);
             let purpose = RequestPurpose::People(PeopleRequest::Whois(account));
             session.request_feature(conv, purpose, &request);
         }
     }
 
+    /// Handles the session gaining or losing its server.
     pub(crate) fn on_event(&mut self, event: &ClientEvent, session: &Session) {
         match event {
             ClientEvent::Attached(_) => {
+                // Profiles came with the same protocol version as the feature called Activity.
                 self.is_server_too_old = session.server_minor() < Some(ACTIVITY_SINCE);
                 self.profiles.fetch_again(session.now());
                 self.searches.retry_failed();
                 self.images.fetch_again(session.now());
             }
+            // Only the version changes: without a server, nobody is shown as online.
             ClientEvent::Lost { .. } | ClientEvent::Ended(_) => {}
             _ => return,
         }
         self.version += 1;
     }
 
+    /// Handles an update from the server, and ignores those that have no effect on people.
     pub(crate) fn on_update(&mut self, update: &RawUpdate, session: &Session) {
         if let Some(list) = ProfileList::read(update) {
             self.searches.on_profiles(&list.profiles);
@@ -139,7 +154,8 @@ impl People {
             self.searches.on_page(page);
         } else {
             let is_about_images = self.images.on_update(update, session);
-            // These say who is blocked, and who can remove any emoji.
+            // Other parts store these updates, which say who is blocked, and whether the user can
+            // remove any emoji.
             let affects_rendering = [Settings::NUMBER, ChatInfo::NUMBER].contains(&update.number);
             if !is_about_images && !affects_rendering {
                 return;
@@ -148,6 +164,8 @@ impl People {
         self.on_changed(session);
     }
 
+    /// Handles the end of a request about people. Any profiles, search results or emoji have
+    /// already arrived as updates.
     pub(crate) fn on_response(
         &mut self,
         ticket: Ticket,
@@ -168,13 +186,14 @@ impl People {
             PeopleRequest::Search => self.searches.on_response(),
             PeopleRequest::Change => {
                 self.change.on_response(ticket, response, session);
-                // Servers announce the change only a second later.
+                // Fetch the user's own profile now, because servers take a second to announce the
+                // change.
                 self.profiles.invalidate(session.me());
             }
             PeopleRequest::Whois(account) => {
-                let text = self.profile(account, session).map(|profile| profile.summary());
-                if let Some(text) = text.filter(|text| !text.is_empty()) {
-                    conversations.show_note(conv, EntryKind::Info, text, session);
+                let summary = self.profile(account, session).map(|profile| profile.summary());
+                if let Some(summary) = summary.filter(|summary| !summary.is_empty()) {
+                    conversations.show_note(conv, EntryKind::Info, summary, session);
                 }
             }
         }
@@ -184,18 +203,18 @@ impl People {
     /// Sends the requests that are due. Returns whether the timer for statuses and pauses has
     /// fired.
     pub(crate) fn advance(&mut self, conversations: &Conversations, session: &mut Session) -> bool {
-        let has_expired = self.expiry.is_some_and(|at| at <= session.now());
-        if has_expired {
+        let has_timer_fired = self.status_timer_at.is_some_and(|at| at <= session.now());
+        if has_timer_fired {
             self.refetch_ended_pauses(session);
             self.on_changed(session);
         }
 
         if self.can_fetch(session) {
-            self.profiles.advance(pinned(conversations, session), session);
+            self.profiles.advance(pinned_accounts(conversations, session), session);
             self.searches.advance(session);
             self.images.advance(session);
         }
-        has_expired
+        has_timer_fired
     }
 
     /// Fetches the profiles whose pause has ended again, because a profile holds only its user's
@@ -213,10 +232,11 @@ impl People {
         }
     }
 
+    /// When [`Self::advance`] should be called next.
     pub(crate) fn deadline(&self, session: &Session) -> Option<Time> {
-        let reads = [self.profiles.deadline(), self.searches.deadline(), self.images.deadline()];
-        let next_read = reads.into_iter().flatten().min().filter(|_| self.can_fetch(session));
-        next_read.into_iter().chain(self.expiry).min()
+        let requests = [self.profiles.deadline(), self.searches.deadline(), self.images.deadline()];
+        let next_request = requests.into_iter().flatten().min().filter(|_| self.can_fetch(session));
+        next_request.into_iter().chain(self.status_timer_at).min()
     }
 
     /// Notes that the rendered state may have changed, and sets the timer for statuses and pauses.
@@ -225,14 +245,15 @@ impl People {
         let now_ms = session.clock_ms();
 
         let status_ends = self.known().filter_map(|profile| profile.status.as_ref()?.expires_ms);
+        // A pause matters at its start and at its end. An end of `u64::MAX` means never.
         let pause_bounds = self
             .known()
             .filter_map(|profile| profile.pause_ms)
-            .flat_map(<[u64; 2]>::from)
+            .flat_map(|(start_ms, end_ms)| [start_ms, end_ms])
             .filter(|ms| *ms < u64::MAX);
         let next_ms = status_ends.chain(pause_bounds).filter(|ms| *ms > now_ms).min();
 
-        self.expiry = next_ms.map(|next_ms| {
+        self.status_timer_at = next_ms.map(|next_ms| {
             let wait = Duration::from_millis(next_ms - now_ms);
             session.now() + wait.min(TIMER_MAX)
         });
@@ -251,11 +272,13 @@ impl People {
         list
     }
 
-    /// Every profile in memory. The current ones come first, and some may be repeated.
+    /// Every profile in memory. Those that the server keeps current come first, and then the search
+    /// results, so a user may appear more than once.
     pub(crate) fn known(&self) -> impl Iterator<Item = &UserProfile> {
         self.profiles.iter().chain(self.searches.found())
     }
 
+    /// A user's full name, if their profile is loaded and has one.
     pub(crate) fn full_name(&self, account: AccountId) -> Option<&str> {
         self.profiles
             .get(account)
@@ -272,16 +295,19 @@ impl People {
         Some(render_profile(profile, session))
     }
 
-    /// The nickname of anyone whom a search can have listed.
+    /// The nickname of a user whom a search may have listed: one with a known profile, or one from
+    /// a member list or a direct conversation.
     pub(crate) fn nick_of(
         &self,
         account: AccountId,
         conversations: &Conversations,
     ) -> Option<String> {
-        let mut all = self.known().cloned().chain(acquaintances(conversations));
-        all.find(|user| user.account == account).map(|user| user.nick)
+        let mut users = self.known().cloned().chain(acquaintances(conversations));
+        users.find(|user| user.account == account).map(|user| user.nick)
     }
 
+    /// Builds the state for the front end. With `can_administer`, the user can remove other users'
+    /// emoji too.
     pub(crate) fn render(
         &self,
         can_administer: bool,
@@ -312,8 +338,9 @@ impl People {
 }
 
 /// The users whose profiles are loaded even if they are not on screen, so that their names can be
-/// typed: the user, those in the active conversation, then those in direct conversations.
-fn pinned(conversations: &Conversations, session: &Session) -> Vec<AccountId> {
+/// typed. In order of priority, they are the user, those in the active conversation, and those in
+/// direct conversations.
+fn pinned_accounts(conversations: &Conversations, session: &Session) -> Vec<AccountId> {
     let members = conversations
         .active()
         .into_iter()
@@ -322,8 +349,8 @@ fn pinned(conversations: &Conversations, session: &Session) -> Vec<AccountId> {
     let active_peer = conversations.active_id().and_then(direct_peer);
     let peers = conversations.iter().filter_map(|(conv, _)| direct_peer(*conv));
 
-    let all = [session.me()].into_iter().chain(members).chain(active_peer).chain(peers);
-    all.take(profiles::PINNED_MAX).collect()
+    let accounts = [session.me()].into_iter().chain(members).chain(active_peer).chain(peers);
+    accounts.take(profiles::PINNED_MAX).collect()
 }
 
 /// The other user of a direct conversation.
@@ -334,6 +361,7 @@ const fn direct_peer(conv: ConversationId) -> Option<AccountId> {
     }
 }
 
+/// Converts a server's profile to the front end's, with the status and the pause as they are now.
 fn render_profile(profile: &UserProfile, session: &Session) -> Profile {
     let UserProfile { account, nick, name, title, time_zone, status, photo, .. } = profile.clone();
     let status = status.filter(|status| status.is_shown(session.clock_ms()));
@@ -355,7 +383,7 @@ fn render_profile(profile: &UserProfile, session: &Session) -> Profile {
         is_external: profile.is_external,
         has_paused_notifications: profile
             .pause_ms
-            .is_some_and(|(from, until)| (from..until).contains(&session.clock_ms())),
+            .is_some_and(|(start_ms, end_ms)| (start_ms..end_ms).contains(&session.clock_ms())),
         is_online: profile.is_online && session.client().server().is_some(),
     }
 }
