@@ -1,8 +1,16 @@
 //! The user's *plans*, which are their reminders and scheduled messages, and the list of their
-//! drafts that is shown with them.
+//! drafts that is shown with them. `view/plans.rs` executes the user's actions with this module.
 //!
-//! The servers only list the plans. This module decides when a reminder is due and notifies the
-//! user of it. It also cancels and replaces scheduled messages.
+//! The servers store the plans, list them on request, and say when the list has changed. They send
+//! scheduled messages, but it is this module that decides when a reminder is due and notifies the
+//! user of it. The front end refers to a message by its *link*, a string that `messages::link`
+//! formats and parses.
+//!
+//! A scheduled message can't be edited, so replacing it takes two steps. This module starts the
+//! first, and `view/plans.rs` starts the second when the first has succeeded:
+//!
+//! - To send the new text later, it is scheduled, and then the original is cancelled.
+//! - To send the new text now, the original is cancelled, and then the text is sent as usual.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,56 +25,62 @@ use chatty_protocol::features::{Feature, FeatureUpdate};
 use chatty_protocol::session::{EXTENSIONS_SINCE, RawUpdate, Target, by_id};
 use chatty_protocol::time::Time;
 
+use crate::commands::grammar::password_at;
 use crate::conversations::{Conversations, entry_text};
 use crate::messages::{Messages, link};
-use crate::preferences::Preferences;
-use crate::requests::messages::Change;
-use crate::session::{NO_CONVERSATION, Session};
-
-use crate::commands::grammar::password_at;
 use crate::model::{
     ConversationId, DraftItem, EntryId, Notification, PlansState, ReminderItem, RequestStatus,
     ScheduledItem,
 };
+use crate::preferences::Preferences;
+use crate::requests::messages::Change;
 use crate::requests::{PlanRequest, RequestPurpose};
+use crate::session::{NO_CONVERSATION, Session};
 use crate::tr;
 use crate::translation::translate;
 
-/// A reminder that is older than this when it is first listed makes no notification.
+/// A reminder that is overdue by this much when the view notices it makes no notification.
 const NOTIFY_WITHIN_MS: u64 = 5 * 60_000;
-/// The longest wait for a reminder, because a computer that sleeps stops its timers.
+/// The longest timer that is set, because a computer that sleeps stops its timers.
 const WAIT_MAX_MS: u64 = 60_000;
 /// The first wait before an unconfirmed cancellation is repeated. It doubles, up to
 /// [`WAIT_MAX_MS`].
 const CONFIRM_WAIT_MS: u64 = 100;
 /// How much of a draft is listed.
 const DRAFT_CHARS_MAX: usize = 200;
+/// The time of a replacement that is to be sent at once, instead of being scheduled.
+const SEND_NOW_MS: u64 = 0;
 
+/// The part of the view that holds the user's plans.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Plans {
     /// Whether the front end shows plans. They are only loaded if it does.
     pub(crate) is_wanted: bool,
     /// The scheduled messages, or `None` until a server has listed them.
     scheduled: Option<Vec<Scheduled>>,
-    /// When the user's access ends, for warning about messages that are scheduled after that.
+    /// When the user's sign-on or membership ends, if it does. A message that is scheduled for
+    /// after that is shown with a warning.
     access_end: Option<plans::AccessEnd>,
     /// A server sends the end of access before the list, so it waits here until the list arrives.
     next_access_end: Option<plans::AccessEnd>,
+    /// Each listed reminder, with the message that it is about.
     reminders: Vec<(Identity, ReminderItem)>,
-    /// The message and time of each due reminder that has had its notification, even before a
-    /// restart.
+    /// The message and time of each due reminder that needs no further notification. The view saves
+    /// this, so that a restart doesn't notify the user again.
     pub(crate) notified: BTreeSet<(Identity, u64)>,
     /// When to look for due reminders next.
     check_at: Option<Time>,
     /// Whether a request for the list is pending.
     is_loading: bool,
-    /// Whether the plans have changed since that request was sent.
+    /// Whether the list was wanted again while that request was pending, so that another request
+    /// has to follow.
     is_stale: bool,
+    /// The status of the latest request to schedule, replace or cancel a message.
     status: RequestStatus,
     /// Whether the latest cancellation is unconfirmed, so that its message may still go out.
     may_still_be_sent: bool,
     cancellation: Option<PendingCancellation>,
-    /// The view takes these after each input.
+    /// The notifications that the view has yet to pass to the front end.
     notifications: Vec<Notification>,
 }
 
@@ -75,29 +89,42 @@ pub(crate) struct Plans {
 #[derive(Clone, Debug)]
 struct PendingCancellation {
     request: CancelScheduled,
+    /// How long to wait after the next unconfirmed response.
     wait_ms: u64,
+    /// When to repeat the request. `None` while a response is awaited, and once it is confirmed.
     repeat_at: Option<Time>,
 }
 
-fn conversation_of(scheduled: &Scheduled) -> ConversationId {
-    scheduled
-        .content
-        .to
-        .map_or(ConversationId::Room(scheduled.message.room), ConversationId::Person)
+/// A change to a reminder that no server has confirmed.
+#[derive(Clone, Copy, Debug)]
+enum QueuedReminder {
+    /// The reminder is set to this Unix millisecond.
+    At(u64),
+    /// The user has ended the reminder.
+    Ended,
 }
 
-/// The latest change to a message's reminder that no server has confirmed: its new time, or
-/// `Some(None)` if the user has ended it.
-fn queued_reminder(message: Identity, session: &Session) -> Option<Option<u64>> {
+/// The conversation to which a scheduled message goes.
+fn conversation_of(scheduled: &Scheduled) -> ConversationId {
+    match scheduled.content.to {
+        Some(recipient) => ConversationId::Person(recipient),
+        None => ConversationId::Room(scheduled.message.room),
+    }
+}
+
+/// The latest unconfirmed change to a message's reminder, if there is one.
+fn queued_reminder(message: Identity, session: &Session) -> Option<QueuedReminder> {
     let changes = session.changes.as_ref()?.of(message);
-    let times = changes.filter_map(|change| match change {
-        Change::Remind { at_ms } => Some(*at_ms),
+    let reminder_changes = changes.filter_map(|change| match change {
+        Change::Remind { at_ms: Some(at_ms) } => Some(QueuedReminder::At(*at_ms)),
+        Change::Remind { at_ms: None } => Some(QueuedReminder::Ended),
         _ => None,
     });
-    times.last()
+    reminder_changes.last()
 }
 
-/// Prepares a listed reminder for display, and returns it with its message.
+/// Prepares a listed reminder for display, and returns it with its message. Returns `None` if that
+/// message can't be shown.
 fn reminder_item(
     reminder: Reminder,
     conversations: &Conversations,
@@ -106,6 +133,7 @@ fn reminder_item(
     let Reminder { at_ms, line, room_name, .. } = reminder;
     let message = line.identity()?;
     let conversation = session.conversation_of(&line)?;
+    // The entry only supplies the author, time and text, so it needs no ID of its own.
     let entry = entry_text::entry(EntryId::default(), &line, None)?;
     let name = conversations.name_or(room_name, conversation, &line, session);
     let author = session.author_of(&entry)?;
@@ -129,22 +157,28 @@ impl Plans {
         self.check_at.into_iter().chain(repeat_at).min()
     }
 
+    /// Forgets the plans of the previous account.
     pub(crate) fn reset(&mut self) {
         *self = Self { is_wanted: self.is_wanted, ..Self::default() };
     }
 
+    /// The Unix millisecond of a message's reminder, if it has one. An unconfirmed change counts.
     pub(crate) fn reminder_ms(&self, message: Identity, session: &Session) -> Option<u64> {
-        if let Some(queued) = queued_reminder(message, session) {
-            return queued;
+        match queued_reminder(message, session) {
+            Some(QueuedReminder::At(at_ms)) => Some(at_ms),
+            Some(QueuedReminder::Ended) => None,
+            None => {
+                let (_, item) = self.reminders.iter().find(|(listed, _)| *listed == message)?;
+                Some(item.at_ms)
+            }
         }
-        let (_, item) = self.reminders.iter().find(|(listed, _)| *listed == message)?;
-        Some(item.at_ms)
     }
 
     pub(crate) fn take_notifications(&mut self) -> Vec<Notification> {
         std::mem::take(&mut self.notifications)
     }
 
+    /// Shows that an action has failed before any request was sent.
     pub(crate) fn fail(&mut self, reason: String) {
         self.status = RequestStatus::Failed(reason);
     }
@@ -153,6 +187,7 @@ impl Plans {
         self.status = RequestStatus::default();
     }
 
+    /// Handles the end of a request. The list itself arrives before that, as an update.
     pub(crate) fn on_response(
         &mut self,
         request: &PlanRequest,
@@ -172,7 +207,8 @@ impl Plans {
         }
     }
 
-    /// The waiting messages, or `None` until a server has listed them.
+    /// The conversation and text of each scheduled message that has not failed, or `None` until a
+    /// server has listed them.
     pub(crate) fn waiting(&self) -> Option<impl Iterator<Item = (ConversationId, &str)>> {
         let waiting = self.scheduled.as_ref()?.iter().filter(|message| message.failure.is_none());
         Some(waiting.map(|message| (conversation_of(message), message.content.text.as_str())))
@@ -183,6 +219,7 @@ impl Plans {
         self.find(link).map(conversation_of)
     }
 
+    /// The scheduled message with this link.
     fn find(&self, link: &str) -> Option<&Scheduled> {
         self.scheduled
             .iter()
@@ -225,6 +262,8 @@ impl Plans {
         true
     }
 
+    /// Handles a server's report on the latest cancellation. Unless that is confirmed, it will be
+    /// repeated.
     fn on_cancellation(&mut self, is_confirmed: bool, session: &Session) {
         self.may_still_be_sent = !is_confirmed;
         if let Some(pending) = &mut self.cancellation {
@@ -234,15 +273,16 @@ impl Plans {
         }
     }
 
-    fn repeat_cancellation(&mut self, now: Time, session: &mut Session) {
-        if let Some(pending) = &mut self.cancellation
-            && pending.repeat_at.take_if(|at| *at <= now).is_some()
-        {
+    fn repeat_cancellation_if_due(&mut self, now: Time, session: &mut Session) {
+        let Some(pending) = &mut self.cancellation else { return };
+        if pending.repeat_at.is_some_and(|at| at <= now) {
+            pending.repeat_at = None;
             let purpose = RequestPurpose::Background;
             session.request_feature(NO_CONVERSATION, purpose, &pending.request);
         }
     }
 
+    /// Replaces the plans with the list that a server has sent.
     fn on_list(
         &mut self,
         list: plans::Plans,
@@ -258,6 +298,8 @@ impl Plans {
 
         self.scheduled = Some(list.scheduled);
         self.access_end = self.next_access_end.take();
+
+        // Look for due reminders at once.
         self.check_at = Some(session.now());
         self.handle_timeout(preferences, session);
     }
@@ -286,8 +328,8 @@ impl Plans {
         }
     }
 
-    /// Marks the reminders that have become due, and repeats an unconfirmed cancellation. Returns
-    /// whether any became due.
+    /// Repeats an unconfirmed cancellation, marks the reminders that have become due, and notifies
+    /// the user of them. Returns whether any reminder became due.
     pub(crate) fn handle_timeout(
         &mut self,
         preferences: &Preferences,
@@ -295,21 +337,23 @@ impl Plans {
     ) -> bool {
         let now = session.now();
         let now_ms = session.clock_ms();
-        self.repeat_cancellation(now, session);
+        self.repeat_cancellation_if_due(now, session);
         if self.check_at.is_none_or(|at| now < at) {
             return false;
         }
 
         let mut has_changed = false;
-        let notified = std::mem::take(&mut self.notified);
+        // `notified` is rebuilt, so that it forgets the reminders that are no longer listed.
+        let notified_before = std::mem::take(&mut self.notified);
         for (message, item) in self.reminders.iter_mut().filter(|(_, item)| item.at_ms <= now_ms) {
             has_changed |= !item.is_due;
             item.is_due = true;
 
             let reminder = (*message, item.at_ms);
             self.notified.insert(reminder);
-            let is_news = !notified.contains(&reminder) && now_ms < item.at_ms + NOTIFY_WITHIN_MS;
-            if is_news && !preferences.notifications.is_quiet(session) {
+            let is_new = !notified_before.contains(&reminder);
+            let is_recent = now_ms < item.at_ms + NOTIFY_WITHIN_MS;
+            if is_new && is_recent && !preferences.notifications.is_quiet(session) {
                 Self::notify_of_reminder(item, preferences, &mut self.notifications);
             }
         }
@@ -332,9 +376,11 @@ impl Plans {
 
         // Front ends show only one notification at a time for each conversation, so its reminders
         // share one. Only the notifications of reminders have a link.
-        let mut of_reminders = notifications.iter_mut().filter(|other| other.link.is_some());
-        if let Some(first) = of_reminders.find(|other| other.conversation == item.conversation) {
-            first.text = format!("{} · {text}", first.text);
+        let is_shared = |other: &&mut Notification| {
+            other.link.is_some() && other.conversation == item.conversation
+        };
+        if let Some(shared) = notifications.iter_mut().find(is_shared) {
+            shared.text = format!("{} · {text}", shared.text);
             return;
         }
 
@@ -349,26 +395,28 @@ impl Plans {
         });
     }
 
-    /// The reminders whose messages the user still has.
-    fn reminders(
+    /// The reminders as they will be after any unconfirmed changes. It leaves out those whose
+    /// message was deleted, or is in a conversation that the user is no longer in.
+    fn shown_reminders(
         &self,
         messages: &Messages,
         conversations: &Conversations,
         session: &Session,
     ) -> impl Iterator<Item = ReminderItem> {
-        let kept = self.reminders.iter().filter(|(message, item)| {
+        let readable = self.reminders.iter().filter(|(message, item)| {
             !messages.deleted().contains(message)
                 && conversations.removal_reason(item.conversation).is_none()
         });
-        kept.filter_map(|(message, item)| match queued_reminder(*message, session) {
-            Some(Some(at_ms)) => Some(ReminderItem { at_ms, is_due: false, ..item.clone() }),
-            // The user has ended the reminder.
-            Some(None) => None,
+        readable.filter_map(|(message, item)| match queued_reminder(*message, session) {
+            Some(QueuedReminder::At(at_ms)) => {
+                Some(ReminderItem { at_ms, is_due: false, ..item.clone() })
+            }
+            Some(QueuedReminder::Ended) => None,
             None => Some(item.clone()),
         })
     }
 
-    /// How many plans need the user's attention.
+    /// How many plans need the user's attention: the due reminders and the failed messages.
     pub(crate) fn count_due(
         &self,
         messages: &Messages,
@@ -377,11 +425,14 @@ impl Plans {
     ) -> u32 {
         let failed =
             self.scheduled.iter().flatten().filter(|scheduled| scheduled.failure.is_some()).count();
-        let due =
-            self.reminders(messages, conversations, session).filter(|item| item.is_due).count();
+        let due = self
+            .shown_reminders(messages, conversations, session)
+            .filter(|item| item.is_due)
+            .count();
         u32::try_from(failed + due).unwrap_or(0)
     }
 
+    /// Sends a request that schedules or cancels a message, and shows its status as pending.
     pub(crate) fn change(
         &mut self,
         conv: ConversationId,
@@ -393,8 +444,8 @@ impl Plans {
         session.request_feature(conv, RequestPurpose::Plan(purpose), request);
     }
 
-    /// Cancels the scheduled message with this link. A `replacement` is the new text and its time
-    /// in Unix milliseconds, where 0 means that it is sent at once.
+    /// Cancels the scheduled message with this link, or takes the first step of replacing it. A
+    /// `replacement` is the new text and its time in Unix milliseconds, or [`SEND_NOW_MS`].
     pub(crate) fn cancel(
         &mut self,
         link: &str,
@@ -402,7 +453,7 @@ impl Plans {
         conversations: &Conversations,
         session: &mut Session,
     ) {
-        let Some(old) = self.find(link).cloned() else {
+        let Some(original) = self.find(link).cloned() else {
             self.status = RequestStatus::Failed(tr!(
                 "view-scheduled-gone",
                 "That message no longer waits. It was sent, changed or cancelled meanwhile."
@@ -410,9 +461,9 @@ impl Plans {
             return;
         };
 
-        let conv = conversation_of(&old);
-        let content = &old.content;
-        let next = replacement.map(|(text, at_ms)| {
+        let conv = conversation_of(&original);
+        let content = &original.content;
+        let new_version = replacement.map(|(text, at_ms)| {
             let to = target_of(conv, conversations);
             let request =
                 ScheduleMessage::new(to, text, at_ms, content.reply, content.is_thread_only);
@@ -420,7 +471,7 @@ impl Plans {
         });
 
         // A refused replacement becomes its conversation's draft, so that conversation must exist.
-        if next.is_some() && !conversations.contains_key(&conv) {
+        if new_version.is_some() && !conversations.contains_key(&conv) {
             self.status = RequestStatus::Failed(tr!(
                 "view-scheduled-no-conversation",
                 "Open that conversation first, or copy the text."
@@ -428,13 +479,14 @@ impl Plans {
             return;
         }
 
-        match next {
+        match new_version {
             // The original stays until its replacement has been accepted.
-            Some(next) if next.at_ms != 0 => {
-                self.change(conv, PlanRequest::Replace(link.to_owned()), &*next, session)
+            Some(new_version) if new_version.at_ms != SEND_NOW_MS => {
+                self.change(conv, PlanRequest::Replace(link.to_owned()), &*new_version, session);
             }
-            next => {
-                self.send_cancellation(link, PlanRequest::Cancel(next), session);
+            // Any new version waits in the request's purpose, to be sent after the cancellation.
+            to_send_now => {
+                self.send_cancellation(link, PlanRequest::Cancel(to_send_now), session);
             }
         }
     }
@@ -447,21 +499,24 @@ impl Plans {
         purpose: PlanRequest,
         session: &mut Session,
     ) -> bool {
-        let Some(old) = self.find(link) else { return false };
-        let request = CancelScheduled::new(old.message, old.content.site.clone());
-        self.change(conversation_of(old), purpose, &request, session);
+        let Some(original) = self.find(link) else { return false };
+        let request = CancelScheduled::new(original.message, original.content.site.clone());
+        self.change(conversation_of(original), purpose, &request, session);
         self.cancellation =
             Some(PendingCancellation { request, wait_ms: CONFIRM_WAIT_MS, repeat_at: None });
         true
     }
 
+    /// The plans and drafts for the front end. `None` until a server has listed the plans, unless
+    /// the front end is working offline.
     pub(crate) fn render(
         &self,
         messages: &Messages,
         conversations: &Conversations,
         session: &Session,
     ) -> Option<PlansState> {
-        // Drafts, polls and reminders also work without a server.
+        // The web app offers drafts, polls and reminders only if it gets a state. They also work
+        // without a server, so it gets one while offline.
         let is_offline = self.is_wanted && session.is_offline();
         let scheduled: &[Scheduled] = match &self.scheduled {
             Some(scheduled) => scheduled.as_slice(),
@@ -470,7 +525,7 @@ impl Plans {
         };
 
         Some(PlansState {
-            reminders: self.reminders(messages, conversations, session).collect(),
+            reminders: self.shown_reminders(messages, conversations, session).collect(),
             scheduled: scheduled.iter().map(|message| self.render_scheduled(message)).collect(),
             drafts: render_drafts(conversations, session),
             status: self.status.clone(),
@@ -479,6 +534,7 @@ impl Plans {
     }
 
     fn render_scheduled(&self, scheduled: &Scheduled) -> ScheduledItem {
+        // A scheduled message's ID holds the time at which it will be sent.
         let at_ms = scheduled.message.mid.unix_ms();
         let warning = self.access_end.and_then(|end| end.warning(at_ms));
         ScheduledItem {
@@ -497,6 +553,8 @@ impl Plans {
 fn render_drafts(conversations: &Conversations, session: &Session) -> Vec<DraftItem> {
     let mut drafts = Vec::new();
     for (conv, conversation) in conversations.iter() {
+        // Each draft is paired with the first message of its thread, its root. `lasting_draft` is
+        // the draft of a new message, even while the composer holds an edit.
         let outside_threads = (None, conversation.lasting_draft());
         let in_threads = conversation
             .thread_drafts
@@ -528,12 +586,13 @@ pub(crate) fn shown_text(item: &ReminderItem, preferences: &Preferences) -> Stri
     }
 }
 
+/// How a request names this conversation as the recipient of a message.
 pub(crate) fn target_of(conv: ConversationId, conversations: &Conversations) -> Target {
     match conv {
-        ConversationId::Room(room) => Target::Room(by_id(
-            room,
-            conversations.get(&conv).map_or("", |conversation| &conversation.name),
-        )),
+        ConversationId::Room(room) => {
+            let name = conversations.get(&conv).map_or("", |conversation| &conversation.name);
+            Target::Room(by_id(room, name))
+        }
         ConversationId::Person(account) => Target::Account(account),
     }
 }

@@ -1,7 +1,12 @@
 //! Shows polls, and sends the user's votes.
 //!
 //! A poll is a message with a question and options. A user's *choices* are a bit set, in which bit
-//! `n` stands for option `n`.
+//! `n` stands for option `n`: `0b101` is the first and the third option. Each vote replaces all of
+//! the user's choices.
+//!
+//! The server sends the votes along with the message, in the entry's `notes`. The votes for one
+//! option have the type [`Reaction`], because they too are a set of users. Such a set names only
+//! its first ten users, so the front end can ask for a longer list of [`Voters`].
 
 use chatty_protocol::features::FeatureUpdate;
 use chatty_protocol::features::timeline::polls::{ClosePoll, ListVoters, Poll, Voters};
@@ -22,9 +27,10 @@ use crate::requests::messages::Change;
 use crate::session::Session;
 use crate::tr;
 
+/// The part of the view that renders polls.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Polls {
-    /// The last list of voters that a server has sent. A poll itself names only its first voters.
+    /// The list of voters that a server has sent last. It belongs to one poll.
     voters: Option<Voters>,
 }
 
@@ -32,19 +38,22 @@ fn poll_of(entry: &RawEntry) -> Option<Poll<'_>> {
     if let Content::Poll(poll) = entry.content() { Some(poll) } else { None }
 }
 
-/// The options that the user has chosen, including a vote that no server has confirmed.
+/// The user's choices in the poll of `entry`. A vote that no server has confirmed yet takes
+/// precedence.
 fn own_choices(conv: ConversationId, entry: &RawEntry, session: &Session) -> u16 {
-    let changes = entry.message().into_iter().flat_map(|poll| pending_changes(conv, poll, session));
-    let votes = changes.filter_map(|change| {
+    let changes =
+        entry.message().into_iter().flat_map(|message| pending_changes(conv, message, session));
+    let pending_votes = changes.filter_map(|change| {
         if let Change::Vote { choices } = change { Some(*choices) } else { None }
     });
-    if let Some(pending) = votes.last() {
-        return pending;
+    if let Some(choices) = pending_votes.last() {
+        return choices;
     }
 
+    // Go through the options backwards, so that the first one ends up in bit 0.
     let mut choices: u16 = 0;
-    for option in entry.notes.votes.iter().rev() {
-        choices = (choices << 1) | u16::from(option.includes(session.me()));
+    for voters in entry.notes.votes.iter().rev() {
+        choices = (choices << 1) | u16::from(voters.includes(session.me()));
     }
     choices
 }
@@ -63,7 +72,8 @@ impl Polls {
         true
     }
 
-    /// Adds an entry's poll, if it has one, to `shown`.
+    /// Adds the poll of `entry`, if it has one, to its rendered form `shown`. `names` finds the
+    /// mentions in the poll's texts.
     pub(crate) fn render(
         &self,
         conv: ConversationId,
@@ -76,11 +86,12 @@ impl Polls {
         let message = entry.message().map(|message| session.identity(conv, message));
         let notes = &entry.notes;
         let choices = own_choices(conv, entry, session);
-        let listed = self.voters.as_ref().filter(|voters| Some(voters.message) == message);
+        let fetched_voters = self.voters.as_ref().filter(|voters| Some(voters.message) == message);
 
-        let render_option = |(nth, text): (usize, &&str)| {
-            let current = notes.votes.get(nth);
-            let fetched = listed.and_then(|listed| listed.votes.get(nth));
+        let render_option = |(index, text): (usize, &&str)| {
+            let current = notes.votes.get(index);
+            let fetched = fetched_voters.and_then(|voters| voters.votes.get(index));
+            // The fetched list names more users, but is not updated when someone votes.
             let votes = match (fetched, current) {
                 (Some(fetched), Some(current)) if is_up_to_date(fetched, current) => Some(fetched),
                 _ => current,
@@ -91,7 +102,7 @@ impl Polls {
                 text: (*text).to_owned(),
                 spans: spans(text, names).into_iter().map(Into::into).collect(),
                 count: u32::try_from(current.map_or(0, Reaction::count)).unwrap_or(u32::MAX),
-                is_mine: (choices >> nth) & 1 == 1,
+                is_mine: (choices >> index) & 1 == 1,
                 voters: users
                     .map(|(user, nick)| Author::new(*user, nick, *user == session.me()))
                     .collect(),
@@ -101,6 +112,7 @@ impl Polls {
         shown.poll = Some(PollSummary {
             question: match Markup::parse(poll.question, Tables::None) {
                 Some(markup) => markup.spans(names),
+                // The question has no formatting, but may have links and mentions.
                 None => spans(poll.question, names).into_iter().map(Into::into).collect(),
             },
             options: poll.options.iter().enumerate().map(render_option).collect(),
@@ -113,7 +125,8 @@ impl Polls {
     }
 }
 
-/// Votes in the latest open poll of the active conversation.
+/// Votes in the latest open poll of `conv`, which is the active conversation. Returns the error to
+/// show if there is no such poll.
 pub(crate) fn vote_in_last(
     conv: ConversationId,
     choices: u16,
@@ -121,8 +134,10 @@ pub(crate) fn vote_in_last(
     conversations: &mut Conversations,
     session: &mut Session,
 ) -> Result<(), String> {
-    let is_open = |_, entry: &RawEntry| poll_of(entry).is_some() && !entry.notes.is_closed;
-    let found = choose("", is_open, preferences, conversations, session).ok();
+    let is_open_poll = |_, entry: &RawEntry| poll_of(entry).is_some() && !entry.notes.is_closed;
+    // `choose` finds the last message that contains some words and passes the test.
+    let any_words = "";
+    let found = choose(any_words, is_open_poll, preferences, conversations, session).ok();
     let Some((_, message, _)) = found.and_then(|id| conversations.target(id)) else {
         return Err(tr!("view-no-open-poll", "There is no open poll here."));
     };
@@ -131,6 +146,8 @@ pub(crate) fn vote_in_last(
     Ok(())
 }
 
+/// Performs an action on an existing poll. It ignores [`PollAction::Create`], which the view
+/// handles by sending a message.
 pub(crate) fn act(action: PollAction, conversations: &mut Conversations, session: &mut Session) {
     let (PollAction::Toggle(id, _) | PollAction::Close(id) | PollAction::ListVoters(id)) = action
     else {
@@ -141,11 +158,11 @@ pub(crate) fn act(action: PollAction, conversations: &mut Conversations, session
     let Some(poll) = poll_of(entry) else { return };
 
     match action {
-        PollAction::Toggle(_, nth) if usize::from(nth) < poll.options.len() => {
-            let option: u16 = 1 << nth;
-            let toggled = own_choices(conv, entry, session) ^ option;
+        PollAction::Toggle(_, index) if usize::from(index) < poll.options.len() => {
+            let option_bit: u16 = 1 << index;
+            let toggled = own_choices(conv, entry, session) ^ option_bit;
             // In a single-choice poll, choosing one option clears the others.
-            let choices = if poll.is_multiple { toggled } else { toggled & option };
+            let choices = if poll.is_multiple { toggled } else { toggled & option_bit };
             change(conv, message.into(), Change::Vote { choices }, conversations, session);
         }
         PollAction::Close(_) => {
@@ -154,6 +171,7 @@ pub(crate) fn act(action: PollAction, conversations: &mut Conversations, session
         PollAction::ListVoters(_) => {
             session.request_feature(conv, RequestPurpose::Background, &ListVoters::new(message))
         }
+        // A toggle of an option that the poll doesn't have.
         _ => {}
     }
 }

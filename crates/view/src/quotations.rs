@@ -1,6 +1,13 @@
-//! Link previews, forwards, and the quotations shown with links to other messages.
+//! Adds to an entry what its links point to: a web page or another message.
 //!
-//! Each reader fetches the quoted message themselves, so they see it only if they have access.
+//! A *preview* is the title and description of a linked web page. The server sends it with the
+//! message. A *quotation* is a copy of another message, shown with the entry that links to it. A
+//! *forward* is a message that consists of such a link and an optional comment.
+//!
+//! A link holds none of the quoted message's text. Each reader fetches that message themselves, so
+//! they see it only if they have access. At first, [`Quotations::render`] gives the front end a
+//! quotation with only the link. The front end then asks to [`load`] that link, and later
+//! renderings include the message.
 
 use std::collections::VecDeque;
 
@@ -34,13 +41,31 @@ use crate::translation::translate;
 /// How many quoted messages are kept.
 const QUOTED_MAX: usize = 200;
 
+/// The result of fetching one quoted message.
+#[derive(Clone, Debug)]
+struct Fetched {
+    message: Identity,
+    /// `None` if the message is gone, the user has no access to it, or the request has failed.
+    entry: Option<RawEntry>,
+}
+
+/// Whether a quoted message can be shown.
+enum QuotedState<'a> {
+    Readable(&'a RawEntry),
+    /// The user has blocked its author.
+    Blocked,
+    /// The message was deleted, or could not be fetched.
+    Unavailable,
+    NotFetched,
+}
+
+/// The part of the view that holds the quoted messages.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Quotations {
     /// Whether the front end shows quotations.
     pub(crate) is_wanted: bool,
-    /// The quoted messages that were fetched, oldest first. The entry is `None` if the message is
-    /// gone, or the user has no access to it.
-    read: VecDeque<(Identity, Option<RawEntry>)>,
+    /// The quoted messages, in the order in which they were fetched.
+    fetched: VecDeque<Fetched>,
 }
 
 /// The other parts of the view that are needed to render a quotation.
@@ -55,29 +80,31 @@ pub(crate) struct Sources<'a> {
 
 impl Quotations {
     pub(crate) fn reset(&mut self) {
-        self.read.clear();
+        self.fetched.clear();
     }
 
     /// Applies edits, deletions and erased accounts to the quoted messages.
     pub(crate) fn on_update(&mut self, update: &RawUpdate) {
-        if self.read.is_empty() {
+        if self.fetched.is_empty() {
             return;
         }
         if let Some(MessageUpdate { message, annotations, .. }) = MessageUpdate::read(update) {
-            for (_, entry) in self.read.iter_mut().filter(|(held, _)| *held == message) {
-                match entry {
-                    Some(entry) if !annotations.is_deleted => _ = entry.annotate(&annotations),
-                    _ => *entry = None,
+            for quoted in self.fetched.iter_mut().filter(|quoted| quoted.message == message) {
+                if annotations.is_deleted {
+                    quoted.entry = None;
+                } else if let Some(entry) = &mut quoted.entry {
+                    _ = entry.annotate(&annotations);
                 }
             }
-        } else if let Some(account) = MessagesStale::read(update).and_then(|stale| stale.erased) {
-            for (_, entry) in self.read.iter_mut().filter(|(held, _)| held.account == account) {
-                *entry = None;
+        } else if let Some(erased) = MessagesStale::read(update).and_then(|stale| stale.erased) {
+            for quoted in self.fetched.iter_mut().filter(|quoted| quoted.message.account == erased)
+            {
+                quoted.entry = None;
             }
         }
     }
 
-    /// Stores the answer to [`load`].
+    /// Stores the answer to [`load`]. `answer` is `None` if the request has failed.
     pub(crate) fn on_read(
         &mut self,
         message: Identity,
@@ -88,20 +115,21 @@ impl Quotations {
         let entry =
             line.and_then(|line| entry_text::entry(EntryId::default(), line, session.account()));
 
-        self.read.retain(|(held, _)| *held != message);
-        self.read.push_back((message, entry));
-        self.read.drain(..self.read.len().saturating_sub(QUOTED_MAX));
+        self.fetched.retain(|quoted| quoted.message != message);
+        self.fetched.push_back(Fetched { message, entry });
+        let excess = self.fetched.len().saturating_sub(QUOTED_MAX);
+        self.fetched.drain(..excess);
     }
 
     /// The quoted messages that have files.
     pub(crate) fn files(&self) -> impl Iterator<Item = Identity> {
-        self.read
+        self.fetched
             .iter()
-            .filter(|(_, entry)| entry.as_ref().is_some_and(|entry| entry.file.is_some()))
-            .map(|(message, _)| *message)
+            .filter(|quoted| quoted.entry.as_ref().is_some_and(|entry| entry.file.is_some()))
+            .map(|quoted| quoted.message)
     }
 
-    /// Adds an entry's link preview and its quotation.
+    /// Adds the preview and the quotation of `entry`, if it has any, to its rendered form `shown`.
     pub(crate) fn render(
         &self,
         entry: &RawEntry,
@@ -122,6 +150,7 @@ impl Quotations {
         };
         let linked = last_message_link(&shown.text);
         let Some(message) = forwarded.or(linked) else { return };
+        // An entry without an author, such as a command's output, quotes nothing.
         if !self.is_wanted || entry.who.is_none() {
             return;
         }
@@ -131,35 +160,35 @@ impl Quotations {
             is_forward: forwarded.is_some(),
             ..Quotation::default()
         };
-        match self.read.iter().find(|(held, _)| *held == message) {
-            Some((_, Some(quoted)))
-                if sources.preferences.is_unblocked(quoted)
-                    && !sources.messages.deleted().contains(&message) =>
-            {
-                fill(&mut quotation, message, quoted, sources);
-            }
+        match self.state_of(message, sources) {
+            QuotedState::Readable(quoted) => fill(&mut quotation, message, quoted, sources),
             // Only a forward gets a placeholder. An ordinary link stays a link.
             _ if !quotation.is_forward => {}
-            Some((_, Some(quoted))) if !sources.preferences.is_unblocked(quoted) => {
+            QuotedState::Blocked => {
                 quotation.placeholder = Some(tr!(
                     "view-forward-blocked",
                     "Forwarded a message from a user you blocked"
                 ));
             }
-            Some(_) => {
+            QuotedState::Unavailable => {
                 quotation.placeholder = Some(tr!(
                     "view-forward-unavailable",
                     "Forwarded a message that is private or no longer exists"
                 ));
+                // Unless its sender has marked it as a forward, the entry only looks like one. Its
+                // URL may have been pasted from another chat, so the reader still gets that URL.
                 quotation.url = (!entry.is_kind_fixed).then(|| forward_url(&entry.text).to_owned());
             }
-            // The original has not been fetched yet.
-            None => {
-                let bare = Content::Forward { original: message, comment: "" };
-                quotation.placeholder = Some(translate(&summarize(&bare, None, 0)));
+            QuotedState::NotFetched => {
+                // The summary of a forward without a comment or a file only says what it is.
+                let without_comment = Content::Forward { original: message, comment: "" };
+                let comment_chars_max = 0;
+                let summary = summarize(&without_comment, None, comment_chars_max);
+                quotation.placeholder = Some(translate(&summary));
             }
         }
 
+        // The link is redundant if a placeholder or the message itself is shown.
         if quotation.is_forward || quotation.author.is_some() {
             strip_link(&mut shown.text, message);
             if let Some(rich_text) = &mut shown.rich_text {
@@ -167,6 +196,21 @@ impl Quotations {
             }
         }
         shown.quotation = Some(quotation);
+    }
+
+    fn state_of(&self, message: Identity, sources: &Sources<'_>) -> QuotedState<'_> {
+        let Some(quoted) = self.fetched.iter().find(|quoted| quoted.message == message) else {
+            return QuotedState::NotFetched;
+        };
+        let Some(entry) = &quoted.entry else { return QuotedState::Unavailable };
+
+        if !sources.preferences.is_unblocked(entry) {
+            QuotedState::Blocked
+        } else if sources.messages.deleted().contains(&message) {
+            QuotedState::Unavailable
+        } else {
+            QuotedState::Readable(entry)
+        }
     }
 }
 
@@ -188,7 +232,9 @@ fn fill(quotation: &mut Quotation, message: Identity, quoted: &RawEntry, sources
     };
 
     let conv = ConversationId::Room(message.room);
-    let has_name = !conv.is_group_conversation() && sources.session.imported.state(conv).is_none();
+    // Group conversations and imported direct conversations are rooms without a name to show.
+    let is_imported_direct = sources.session.imported.state(conv).is_some();
+    let has_name = !conv.is_group_conversation() && !is_imported_direct;
     quotation.room =
         sources.conversations.get(&conv).filter(|_| has_name).map(|room| room.name.clone());
     quotation.author = sources
@@ -199,13 +245,14 @@ fn fill(quotation: &mut Quotation, message: Identity, quoted: &RawEntry, sources
     quotation.file = sources.files.render_quoted(message, quoted);
 }
 
-/// Removes the link from the end of a text whose quotation stands for it.
+/// If a text ends with the link to `message`, removes that link and the whitespace before it.
 fn strip_link(text: &mut Vec<TextSpan>, message: Identity) {
     let is_link = |span: &mut TextSpan| match span {
         TextSpan::Link(url) => link::parse(url) == Some(message),
         _ => false,
     };
-    if text.pop_if(is_link).is_some()
+    let removed_link = text.pop_if(is_link);
+    if removed_link.is_some()
         && let Some(TextSpan::Text(comment)) = text.last_mut()
     {
         comment.truncate(comment.trim_end().len());
@@ -223,6 +270,7 @@ pub(crate) fn load(link: &str, session: &mut Session) {
     session.request_feature(NO_CONVERSATION, RequestPurpose::Quotation(message), &request);
 }
 
+/// Asks the server to remove the preview from the user's message in this entry.
 pub(crate) fn remove_preview(id: EntryId, conversations: &Conversations, session: &mut Session) {
     if let Some((conv, message, _)) = conversations.target(id) {
         let request = RemovePreview::new(session.identity(conv, message));
