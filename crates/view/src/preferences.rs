@@ -1,4 +1,15 @@
-//! The account's notification settings: muted conversations, ignored users and highlight words.
+//! The account's settings that decide what the user sees and is notified of.
+//!
+//! [`Preferences`] holds them as the servers last sent them, and answers the other parts'
+//! questions:
+//!
+//! - A *muted* conversation notifies the user only of mentions by name.
+//! - An *ignored* user is one whom the user has blocked. Their messages are hidden.
+//! - A *highlight word* is a word that counts as a mention of the user.
+//! - A room can be set to notify the user of every message.
+//!
+//! `notifications` has do not disturb and quiet hours. The commands that change the settings above
+//! are in `commands/preferences.rs`.
 
 pub(crate) mod notifications;
 
@@ -18,20 +29,22 @@ use crate::text::{MentionMatcher, Span, mentions_me, spans};
 /// The settings as the servers last sent them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Preferences {
-    /// Sorted, because they are searched for every entry drawn or counted.
+    /// The muted conversations, ignored users and highlight words. They are sorted, because they
+    /// are searched for every entry that is drawn or counted.
     settings: Vec<Setting>,
     /// The rooms in which the user wants to be notified of every message.
     notify_all: Vec<RoomId>,
     pub(crate) notifications: Notifications,
-    /// Whether timelines leave out the replies that stay in their thread.
+    /// Whether timelines leave out the replies that are meant to be shown only in their threads.
+    /// This depends on the front end and the server, and is not a setting of the account.
     pub(crate) hides_thread_replies: bool,
-    /// Maps each identity in imported direct messages to the user who holds it. Blocking a user
-    /// also blocks their identities.
+    /// Maps each imported identity in direct conversations to the user who has taken it over.
+    /// Blocking a user also blocks their identities.
     pub(crate) identity_holders: BTreeMap<AccountId, AccountId>,
 }
 
 impl Preferences {
-    /// Forgets what belongs to the previous account.
+    /// Forgets what belongs to the previous account, and keeps what belongs to this device.
     pub(crate) fn reset(&mut self) {
         let before = std::mem::take(self);
         self.notifications.time_zone = before.notifications.time_zone;
@@ -70,13 +83,14 @@ impl Preferences {
             && !self.is_muted(conv, session)
     }
 
-    /// Whether a conversation is muted or with an ignored user.
+    /// Whether a conversation is muted, or is the direct conversation with an ignored user.
     pub(crate) fn is_silenced(&self, conv: ConversationId, session: &Session) -> bool {
         let is_ignored =
             matches!(conv, ConversationId::Person(account) if self.is_ignored(account));
         is_ignored || self.is_muted(conv, session)
     }
 
+    /// Whether the user has blocked this account, or the user who has taken it over.
     pub(crate) fn is_ignored(&self, account: AccountId) -> bool {
         let is_listed =
             |account: &AccountId| self.settings.binary_search(&Setting::Ignored(*account)).is_ok();
@@ -94,19 +108,27 @@ impl Preferences {
 
     /// Whether a text contains a highlight word. Servers count such a message as a mention.
     pub(crate) fn has_highlight(&self, text: &str) -> bool {
-        self.highlight_words().next().is_some()
-            && mentions_me(&spans(text, &MentionMatcher::new("", self.highlight_words(), [])))
+        if self.highlight_words().next().is_none() {
+            return false;
+        }
+
+        // The matcher gets no name of the user's and no other users, so only the words can match.
+        let words_only = MentionMatcher::new("", self.highlight_words(), []);
+        mentions_me(&spans(text, &words_only))
     }
 
-    /// Whether a text in which the server found the user's name mentions them, given their
-    /// preferences.
+    /// Whether a text in which the server has found the user's name counts as a mention. It does,
+    /// unless the user has chosen to be mentioned only with `@` and the text has only the bare
+    /// name.
     pub(crate) fn accepts_mention(&self, text: &str, session: &Session) -> bool {
         if !self.notifications.requires_at(session) {
             return true;
         }
 
-        let my_name = MentionMatcher::new(session.client().called(), [], []);
-        spans(text, &my_name)
+        // The matcher gets no highlight words and no other users, so only the name can match.
+        let my_name = session.client().called();
+        let name_only = MentionMatcher::new(my_name, [], []);
+        spans(text, &name_only)
             .iter()
             .any(|span| matches!(span, Span::Me(name) if name.starts_with('@')))
     }

@@ -1,5 +1,14 @@
-//! This device's Web Push subscription. The front end gets it from the browser, and the view keeps
-//! the servers informed.
+//! This device's Web Push subscription, through which the servers notify the user while the web app
+//! is closed.
+//!
+//! Subscribing takes three steps:
+//!
+//! 1. The front end asks for the cluster's public *push key*, which this module loads.
+//! 2. With that key, the browser creates a subscription, which the front end passes on.
+//! 3. This module sends the subscription to the server.
+//!
+//! [`Push::load_key`] and [`Push::subscribe`] only record what is wanted. [`Push::sync`], which
+//! runs after every input, sends the request once there is a server.
 
 use chatty_protocol::client::{Failure, Ticket};
 use chatty_protocol::features::FeatureUpdate as _;
@@ -16,26 +25,39 @@ use crate::requests::RequestPurpose;
 use crate::session::{NO_CONVERSATION, Session};
 use crate::translation::translate;
 
+/// The circumstances under which [`Push::sync`] has run. When they change, it runs again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct SyncPoint {
+    /// The latest request to follow the account's conversations. Each new server gets one.
+    follow_request: Ticket,
+    /// How often the account's login was renewed, as by a new password.
+    renewals: u64,
+}
+
 /// The push key or subscription that the front end has asked for, and the state of the requests.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Push {
+    /// Whether the front end has asked for the push key.
     wants_key: bool,
     /// The servers' push key in hex, which the browser needs to create a subscription.
     key: Option<String>,
     subscription: Option<Subscription>,
+    /// The status of the subscription, or why the request for the key has failed.
     status: RequestStatus,
-    /// The latest request. Responses to earlier ones are outdated.
-    latest: Ticket,
+    /// The latest request for the key or the subscription. Responses to earlier ones are outdated.
+    /// The default ticket matches no request.
+    sync_ticket: Ticket,
     /// The status of the latest test notification, whose request is `test_ticket`.
-    test: RequestStatus,
+    test_status: RequestStatus,
     test_ticket: Ticket,
-    /// The `follow` and `renewals` of the last [`Self::sync`] that took effect, or `None` if there
-    /// is something new to send.
-    sent_for: Option<(Ticket, u64)>,
+    /// The circumstances under which [`Self::sync`] last took effect, or `None` if there is
+    /// something new to send.
+    last_sync: Option<SyncPoint>,
 }
 
 impl Push {
-    /// Forgets the subscription, because the previous account is still notified through it.
+    /// Handles a change of account. The subscription is forgotten and not sent for the new account,
+    /// because the previous one is still notified through it.
     pub(crate) fn reset(&mut self) {
         *self = Self { wants_key: self.wants_key, key: self.key.take(), ..Self::default() };
     }
@@ -45,26 +67,31 @@ impl Push {
             key: self.key.clone(),
             account: session.client().account(),
             status: self.status.clone(),
-            test: self.test.clone(),
+            test: self.test_status.clone(),
         }
     }
 
+    /// Has the next [`Self::sync`] request the push key, unless it is known.
     pub(crate) const fn load_key(&mut self) {
         self.wants_key = true;
-        self.sent_for = None;
+        self.last_sync = None;
     }
 
+    /// Has the next [`Self::sync`] send this subscription, if it is new. `endpoint` is its URL at
+    /// the browser's push service. `p256dh` and `auth` are its encryption keys (RFC 8291), in hex.
     pub(crate) fn subscribe(&mut self, endpoint: &Secret, p256dh: &Secret, auth: &Secret) {
         // A malformed key is sent as an empty one. Servers refuse it, and say what they expect.
         let decode = |key: &Secret| hex::decode(key.reveal()).unwrap_or_default();
-        let new = Some(Subscription::new(endpoint.reveal().into(), decode(p256dh), decode(auth)));
-        if self.subscription != new {
-            self.subscription = new;
+        let subscription =
+            Some(Subscription::new(endpoint.reveal().into(), decode(p256dh), decode(auth)));
+        if self.subscription != subscription {
+            self.subscription = subscription;
             self.status = RequestStatus::Pending;
-            self.sent_for = None;
+            self.last_sync = None;
         }
     }
 
+    /// Asks the server to send a test notification to this device.
     pub(crate) fn send_test(&mut self, session: &mut Session) {
         let endpoint = self
             .subscription
@@ -72,29 +99,34 @@ impl Push {
             .map(|subscription| subscription.endpoint.clone())
             .unwrap_or_default();
         session.request_feature(NO_CONVERSATION, RequestPurpose::Push, &TestPush(endpoint));
-        self.test = RequestStatus::Pending;
+        self.test_status = RequestStatus::Pending;
         self.test_ticket = session.last_ticket();
     }
 
+    /// Asks the servers to drop the subscription with this endpoint, and forgets this device's
+    /// subscription.
     pub(crate) fn unsubscribe(&mut self, endpoint: &Secret, session: &mut Session) {
         let request = UnsubscribePush::new(endpoint.reveal().into());
         session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &request);
         if self.subscription.take().is_some() {
             self.status = RequestStatus::Idle;
-            self.latest = Ticket::default();
+            // Ignore the response to a request that is still pending.
+            self.sync_ticket = Ticket::default();
         }
     }
 
-    /// Sends the subscription, or else asks for the key. It does so again after a new password,
-    /// which ends all subscriptions, and at each new server, since the previous one may have been
-    /// the only one to store it.
-    pub(crate) fn sync(&mut self, follow: Ticket, renewals: u64, session: &mut Session) {
-        let current = Some((follow, renewals));
-        if self.sent_for == current || session.client().server().is_none() {
+    /// Sends the subscription, or else asks for the key if that is wanted. [`SyncPoint`] describes
+    /// the first two arguments.
+    ///
+    /// The subscription is sent again after a new password, which ends all subscriptions. It is
+    /// also sent to each new server, since the previous one may have been the only one to store it.
+    pub(crate) fn sync(&mut self, follow_request: Ticket, renewals: u64, session: &mut Session) {
+        let current = Some(SyncPoint { follow_request, renewals });
+        if self.last_sync == current || session.client().server().is_none() {
             return;
         }
 
-        self.sent_for = current;
+        self.last_sync = current;
         if let Some(subscription) = self.subscription.clone() {
             let request = SubscribePush::new(subscription);
             session.request_feature(NO_CONVERSATION, RequestPurpose::Push, &request);
@@ -103,26 +135,28 @@ impl Push {
         } else {
             return;
         }
-        self.latest = session.last_ticket();
+        self.sync_ticket = session.last_ticket();
     }
 
+    /// Records how a test, or the latest request of [`Self::sync`], has ended.
     pub(crate) fn on_response(&mut self, ticket: Ticket, failure: Option<&Failure>) {
         if ticket == self.test_ticket {
-            self.test = match failure {
+            self.test_status = match failure {
                 None => RequestStatus::Done,
                 Some(failure) => RequestStatus::Failed(translate(&failure)),
             };
             return;
         }
-        if ticket != self.latest {
+        if ticket != self.sync_ticket {
             return;
         }
 
         match failure {
             None if self.subscription.is_some() => self.status = RequestStatus::Done,
+            // Only the key was requested.
             None => self.status = RequestStatus::Idle,
             // The next `sync` sends the request again.
-            Some(Failure::TimedOut) => self.sent_for = None,
+            Some(Failure::TimedOut) => self.last_sync = None,
             Some(failure) => self.status = RequestStatus::Failed(translate(&failure)),
         }
     }

@@ -1,14 +1,27 @@
-//! Read markers. An entry counts as read once it has been on a visible screen. This module tracks
-//! how far the user has read, and reports that to the servers in batches. It also notifies the user
-//! of messages that they are not looking at.
+//! Tracks how far the user has read, and reports that to the servers. It also notifies the user of
+//! messages that they are not looking at.
+//!
+//! The front end reports the lowest entry on screen. If the front end is visible, everything up to
+//! that entry counts as read. Each conversation has three fields for this:
+//!
+//! - `read` is its *read position*: the key up to which the user has seen it.
+//! - `marked` is the position that was last sent to a server as a *read marker*, and when. Markers
+//!   are sent in batches. Clearing this field has the marker sent again.
+//! - `late` is the last unseen *late message*: one that arrived after the user had read past its
+//!   place in the timeline, as after a network partition.
+//!
+//! Some rules depend on whether the session has *Activity*, the list of the user's mentions and
+//! replies, which needs support from both the front end and the server. Keys are often compared as
+//! `Option`s, where `None` is less than any key.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use chatty_protocol::client;
+use chatty_protocol::client::ClientRequest;
 use chatty_protocol::features::timeline::conversations::LastMessage;
 use chatty_protocol::features::timeline::flags::MarkPosition;
 use chatty_protocol::id::RoomId;
+use chatty_protocol::session::MARKS_MAX;
 use chatty_protocol::time::{Key, Time};
 
 use crate::conversations::Conversations;
@@ -22,7 +35,7 @@ use crate::requests::RequestPurpose;
 use crate::session::{Session, room_of};
 
 /// The delay for batching read markers.
-const MARK_AFTER: Duration = Duration::from_millis(300);
+const MARK_DELAY: Duration = Duration::from_millis(300);
 /// Markers younger than this when a server is lost are sent again to the next, because the lost one
 /// may not have broadcast them.
 const RESEND_WINDOW: Duration = Duration::from_secs(90);
@@ -30,11 +43,12 @@ const RESEND_WINDOW: Duration = Duration::from_secs(90);
 /// What the user is looking at, and when to report it to the servers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Reading {
+    /// Whether the front end is out of sight, as in a background tab.
     is_hidden: bool,
     /// Whether a panel hides the timeline. An open thread may be that panel.
     pub(crate) is_covered: bool,
     /// The lowest entry on screen, as last reported by the front end.
-    lowest: Option<EntryId>,
+    lowest_on_screen: Option<EntryId>,
     /// The conversation whose history is being fetched up to its first unread message.
     seeking_unread: Option<ConversationId>,
     /// When the next batch of read markers is due.
@@ -46,18 +60,21 @@ impl Reading {
         self.mark_at
     }
 
+    /// Sends the read markers if they are due.
     pub(crate) fn handle_timeout(
         &mut self,
         conversations: &mut Conversations,
         session: &mut Session,
     ) {
-        if self.mark_at.take_if(|at| *at <= session.now()).is_some() {
+        if self.mark_at.is_some_and(|at| at <= session.now()) {
+            self.mark_at = None;
             send_marks(conversations, session);
         }
     }
 
+    /// The lowest entry on screen. This is the scroll position, not the read position.
     pub(crate) const fn position(&self) -> Option<EntryId> {
-        self.lowest
+        self.lowest_on_screen
     }
 
     /// The lowest entry on screen, if the user is looking at this conversation.
@@ -66,18 +83,19 @@ impl Reading {
         conv: ConversationId,
         conversations: &Conversations,
     ) -> Option<EntryId> {
-        self.lowest.filter(|_| self.is_seen(conv, conversations))
+        self.lowest_on_screen.filter(|_| self.is_seen(conv, conversations))
     }
 
     pub(crate) const fn forget_position(&mut self) {
-        self.lowest = None;
+        self.lowest_on_screen = None;
     }
 
+    /// Records the lowest entry on screen, without marking anything as read.
     pub(crate) const fn set_position(&mut self, lowest: Option<EntryId>) {
-        self.lowest = lowest;
+        self.lowest_on_screen = lowest;
     }
 
-    /// Goes on looking for the first unread message after a page has arrived.
+    /// Continues [`Self::load_first_unread`] after a page of `conv` has arrived.
     pub(crate) fn continue_seeking(
         &mut self,
         conv: ConversationId,
@@ -99,8 +117,9 @@ impl Reading {
         !self.is_hidden && conversations.active_id() == Some(conv)
     }
 
-    /// Handles the front end becoming visible or hidden. Messages that arrived while it was hidden
-    /// are unread.
+    /// Handles the front end becoming visible or hidden. When it becomes visible, the *divider*,
+    /// which is the line above the first unread message, moves to the messages that have arrived
+    /// meanwhile.
     pub(crate) fn set_visibility(
         &mut self,
         visibility: Visibility,
@@ -108,21 +127,22 @@ impl Reading {
     ) {
         let is_back = self.is_hidden && visibility == Visibility::Visible;
         self.is_hidden = visibility == Visibility::Hidden;
+        if !is_back {
+            return;
+        }
 
-        if is_back
-&& let Some(active) = conversations.active_id()
-&& let Some(conversation) = conversations.get_mut(&active)
-            && let Some(first) = conversation.counts.first
-            // The servers may not know yet what was read before.
-            && conversation.read.is_none_or(|read| read < first)
-        {
+        let Some(active) = conversations.active_id() else { return };
+        let Some(conversation) = conversations.get_mut(&active) else { return };
+        let Some(first_unread) = conversation.counts.first else { return };
+        // The counts are from the servers, which may not know yet that this message was read here.
+        if conversation.read.is_none_or(|read| read < first_unread) {
             conversation.divider = conversation.unread_divider();
         }
     }
 
-    /// The visible conversation, and the key up to which it has been seen if this entry is the
-    /// lowest on screen.
-    fn seen_by(
+    /// The active conversation, and the key up to which the user has seen it if `lowest` is the
+    /// lowest entry on screen. `None` if what is on screen does not count as read.
+    fn seen_upto(
         &self,
         lowest: EntryId,
         navigation: &Navigation,
@@ -133,11 +153,14 @@ impl Reading {
         let active =
             conversations.active_id().filter(|active| self.is_seen(*active, conversations))?;
         let timeline = &conversations.get(&active)?.timeline;
+        // Entries from the offline cache are never marked as read.
         if timeline.is_cached() {
             return None;
         }
 
-        // A marker covers everything before it, also what the user has jumped over.
+        // A marker covers everything before it, so it must not pass messages that the user has
+        // jumped over. With Activity, navigation knows whether there are any. Otherwise assume so
+        // while the timeline is detached: from a jump until the user reaches the newest entry.
         let has_jumped = if session.has_activity() {
             navigation.holds_reading()
         } else {
@@ -147,12 +170,14 @@ impl Reading {
             return None;
         }
 
+        // Hidden entries directly below `lowest`, such as those of blocked users, count as seen
+        // too.
         let key = timeline.seen_upto(lowest, |entry| preferences.is_wanted(entry))?;
         Some((active, key))
     }
 
-    /// Advances the read position after entries were inserted or positioned above the lowest one on
-    /// screen.
+    /// Advances the read position although the front end has reported nothing new. That is needed
+    /// when entries have been inserted above the lowest one on screen, or that one has got its key.
     pub(crate) fn refresh_read_position(
         &mut self,
         navigation: &Navigation,
@@ -160,34 +185,34 @@ impl Reading {
         conversations: &mut Conversations,
         session: &Session,
     ) {
-        let Some(lowest) = self.lowest else { return };
-        let seen = self.seen_by(lowest, navigation, preferences, conversations, session);
+        let Some(lowest) = self.lowest_on_screen else { return };
+        let seen = self.seen_upto(lowest, navigation, preferences, conversations, session);
         let Some((active, key)) = seen else { return };
         let Some(conversation) = conversations.get(&active) else { return };
 
-        if conversation.read < Some(key) || conversation.has_late(key) {
+        let has_seen_late = conversation.has_late(key);
+        if conversation.read < Some(key) || has_seen_late {
             self.mark_shown(lowest, navigation, preferences, conversations, session);
         }
     }
 
-    /// Records that this entry was the lowest on screen.
+    /// Records that `lowest` is the lowest entry on screen. If that counts as reading, advances the
+    /// read position and schedules a marker.
     pub(crate) fn mark_shown(
         &mut self,
-        id: EntryId,
+        lowest: EntryId,
         navigation: &Navigation,
         preferences: &Preferences,
         conversations: &mut Conversations,
         session: &Session,
     ) {
-        self.lowest = Some(id);
-        let Some((active, key)) = self.seen_by(id, navigation, preferences, conversations, session)
-        else {
-            return;
-        };
+        self.lowest_on_screen = Some(lowest);
+        let seen = self.seen_upto(lowest, navigation, preferences, conversations, session);
+        let Some((active, key)) = seen else { return };
         let Some(conversation) = conversations.get_mut(&active) else { return };
 
-        // Messages that arrived late, above the read position, have now been seen, so the marker
-        // must be sent again.
+        // If all late messages are at or before `key`, they have now been seen. The marker must be
+        // sent again to cover them.
         if conversation.has_late(key) {
             conversation.late = None;
             conversation.marked = None;
@@ -197,20 +222,23 @@ impl Reading {
             conversation.read.is_none_or(|read| read < key) || conversation.marked.is_none();
         conversation.read = conversation.read.max(Some(key));
         if needs_marker && session.has_activity() {
+            // Note the keys for the marker now, because their entries may be unloaded before it is
+            // sent.
             conversation.remember_read_logs();
         }
 
+        // Clear the unread counts without waiting for a server.
         if conversation.read >= conversation.counts.newest && conversation.counts.unread > 0 {
             conversation.counts.clear();
             conversations.mark_changed(true);
         }
         if needs_marker {
-            self.mark_at.get_or_insert(session.now() + MARK_AFTER);
+            self.mark_at.get_or_insert(session.now() + MARK_DELAY);
         }
     }
 
-    /// Resends the markers from shortly before an outage, because a crashed server may not have
-    /// broadcast them.
+    /// Schedules the markers from shortly before an outage to be sent again, because a crashed
+    /// server may not have broadcast them. `outage` is how long the session had no server.
     pub(crate) fn resend_marks(
         &mut self,
         outage: Duration,
@@ -219,12 +247,18 @@ impl Reading {
     ) {
         let now = session.now();
         for (_, conversation) in conversations.iter_mut() {
-            conversation.marked.take_if(|(_, at)| now.since(*at) < RESEND_WINDOW + outage);
+            if let Some((_, sent_at)) = conversation.marked
+                && now.since(sent_at) < RESEND_WINDOW + outage
+            {
+                conversation.marked = None;
+            }
         }
-        self.mark_at.get_or_insert(now + MARK_AFTER);
+        self.mark_at.get_or_insert(now + MARK_DELAY);
     }
 
-    /// Fetches pages until the first unread message is loaded or the user switches conversations.
+    /// Requests a page of older entries if the active conversation's first unread message is not
+    /// loaded. [`Self::continue_seeking`] repeats this until it is, or the user switches
+    /// conversations.
     pub(crate) fn load_first_unread(
         &mut self,
         preferences: &Preferences,
@@ -242,8 +276,9 @@ impl Reading {
         }
     }
 
-    /// Notifies the user of a message once, unless they are looking at it. The message's nickname
-    /// and text must be ready to show.
+    /// Notifies the user of a message, unless they are looking at its conversation, or were already
+    /// notified of it or of a later message there. The message's nickname and text must be ready to
+    /// show.
     pub(crate) fn notify(
         &self,
         conv: ConversationId,
@@ -256,7 +291,7 @@ impl Reading {
             return;
         }
         let Some(conversation) = conversations.get_mut(&conv) else { return };
-        if conversation.notified_at.is_some_and(|at| key <= at) {
+        if conversation.notified_at.is_some_and(|notified| key <= notified) {
             return;
         }
 
@@ -274,49 +309,53 @@ impl Reading {
     }
 }
 
-/// Sends the read markers to the server.
+/// Sends the read markers of all conversations whose read position has not been reported yet.
 pub(crate) fn send_marks(conversations: &mut Conversations, session: &mut Session) {
     if session.client().server().is_none() {
-        return; // sent on the next connection
+        // They are sent on the next connection.
+        return;
     }
 
     let me = session.me();
     let now = session.now();
     let has_activity = session.has_activity();
-    let mut shown = Vec::new();
+    let mut marks = Vec::new();
     for (conv, conversation) in conversations.iter_mut() {
         let is_reported =
             conversation.marked.is_some_and(|(key, _)| Some(key) >= conversation.read);
 
-        // Servers count everything before a marker as read, so late messages must be seen
-        // first.
+        // Servers count everything before a marker as read. So the marker waits until the user has
+        // seen the late messages, and those that they may have jumped over. With Activity, a jump
+        // needs no check here, because it holds back the read position itself.
+        let has_unseen_late = conversation.late.is_some();
         let has_jumped = conversation.timeline.is_detached() && !has_activity;
-        if is_reported || conversation.late.is_some() || has_jumped {
+        if is_reported || has_unseen_late || has_jumped {
             continue;
         }
 
-        let room = room_of(*conv, me);
+        // A marker consists of the last seen key of each log, because logs arrive independently.
         let keys =
             if has_activity { conversation.read_logs.clone() } else { conversation.to_mark() };
+
+        // A direct conversation also shows the imported rooms with its earlier history. Those that
+        // have messages from after the import get the same marker.
         let imported_rooms =
             session.imported.earlier(*conv).filter(|room| session.imported.has_new_messages(*room));
-        for room in imported_rooms.chain([room]) {
-            shown.extend(keys.iter().map(|key| (room, *key)));
+        for room in imported_rooms.chain([room_of(*conv, me)]) {
+            marks.extend(keys.iter().map(|key| (room, *key)));
         }
         conversation.marked = conversation.read.map(|read| (read, now));
     }
 
-    for batch in shown.chunks(chatty_protocol::session::MARKS_MAX) {
+    for batch in marks.chunks(MARKS_MAX) {
+        // A batch can cover many conversations, so its request is filed under a placeholder ID.
         let conv = ConversationId::Room(RoomId::new(0));
         let shown = batch.to_vec();
         if has_activity {
+            // Unlike `Mark`, this leaves the items in Activity unread. Each is reported by itself.
             session.request_feature(conv, RequestPurpose::Background, &MarkPosition::new(shown));
         } else {
-            session.request(
-                conv,
-                RequestPurpose::Background,
-                client::ClientRequest::Mark { shown },
-            );
+            session.request(conv, RequestPurpose::Background, ClientRequest::Mark { shown });
         }
     }
 }

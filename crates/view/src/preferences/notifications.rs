@@ -1,6 +1,12 @@
 //! The account's preferences for do not disturb, quiet hours, and what counts as a mention.
 //!
-//! The servers store them. A change applies on this device at once, and is undone if it fails.
+//! The servers store them. A change applies on this device at once, and is undone if it fails. A
+//! time is *quiet* if do not disturb is on or the quiet hours apply. The preferences only take
+//! effect if the front end and the server both support the feature called Activity.
+//!
+//! Quiet hours are in local time, but servers have no database of time zones. So the preferences
+//! include the zone's *offsets* from UTC for the next years, which a device computes. If this
+//! device knows other offsets for the same zone, it replaces the stored ones.
 
 use std::time::Duration;
 
@@ -10,41 +16,55 @@ use chatty_protocol::features::account::notifications::{
 };
 use chatty_protocol::time::Time;
 
-use crate::model::{ConversationId, DoNotDisturb, NotificationSettings};
+use crate::model::{DoNotDisturb, NotificationSettings};
 use crate::requests::{AttentionRequest, RequestPurpose};
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 
-/// The longest timer that is set, because a pause can end arbitrarily far in the future.
+/// The longest timer that is set, because do not disturb can end arbitrarily far in the future.
 const TIMER_MAX: Duration = Duration::from_hours(24);
+/// The end of a do not disturb that lasts until the user turns it off.
+const NEVER_MS: u64 = u64::MAX;
+
+/// A change that no server has answered yet.
+#[derive(Clone, Debug)]
+struct PendingPreferences {
+    ticket: Ticket,
+    /// All preferences as they are after the change.
+    preferences: NotificationPreferences,
+}
 
 /// The account's preferences, and this device's time zone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Notifications {
+    /// The preferences as the servers have them.
     stored: NotificationPreferences,
     /// The latest change, until a server answers it.
-    pending: Option<(Ticket, NotificationPreferences)>,
+    pending: Option<PendingPreferences>,
+    /// This device's time zone, once the front end has reported it.
     pub(crate) time_zone: Option<TimeZone>,
     /// Whether the stored UTC offsets were compared with this device's. That happens once, so that
     /// two devices that disagree don't keep overwriting each other.
     is_zone_checked: bool,
     /// When the quiet time next starts or ends.
-    changes_at: Option<Time>,
+    quiet_changes_at: Option<Time>,
 }
 
 impl Notifications {
     /// The preferences in effect, including a change that no server has answered yet.
     pub(crate) fn current(&self) -> &NotificationPreferences {
-        self.pending.as_ref().map_or(&self.stored, |(_, pending)| pending)
+        self.pending.as_ref().map_or(&self.stored, |pending| &pending.preferences)
     }
 
     pub(crate) const fn deadline(&self) -> Option<Time> {
-        self.changes_at
+        self.quiet_changes_at
     }
 
+    /// Whether do not disturb or the quiet hours apply now.
     pub(crate) fn is_quiet(&self, session: &Session) -> bool {
         session.has_activity() && self.current().is_quiet(session.clock_ms())
     }
 
+    /// Whether only `@name` mentions the user, and their name alone does not.
     pub(crate) fn requires_at(&self, session: &Session) -> bool {
         session.has_activity() && self.current().requires_at
     }
@@ -53,6 +73,8 @@ impl Notifications {
         self.stored = stored;
     }
 
+    /// Records this device's time zone. Each offset is a Unix millisecond, and the minutes by which
+    /// the zone is ahead of UTC from then on.
     pub(crate) fn set_time_zone(&mut self, name: String, mut offsets: Vec<(u64, i16)>) {
         offsets.truncate(OFFSETS_MAX);
         self.time_zone = Some(TimeZone::new(name, offsets));
@@ -69,23 +91,27 @@ impl Notifications {
         change(&mut preferences);
         let purpose = RequestPurpose::Attention(AttentionRequest::Preferences);
         let request = SetNotificationPreferences::new(preferences.clone());
-        session.request_feature(ConversationId::default(), purpose, &request);
-        self.pending = Some((session.last_ticket(), preferences));
+        session.request_feature(NO_CONVERSATION, purpose, &request);
+        self.pending = Some(PendingPreferences { ticket: session.last_ticket(), preferences });
     }
 
+    /// Ends the pending change if `ticket` is its request. Unless it was accepted, the stored
+    /// preferences apply again.
     pub(crate) fn on_response(&mut self, ticket: Ticket, is_accepted: bool) {
-        if let Some((_, pending)) = self.pending.take_if(|(sent, _)| *sent == ticket)
+        let answered = self.pending.take_if(|pending| pending.ticket == ticket);
+        if let Some(answered) = answered
             && is_accepted
         {
-            self.stored = pending;
+            self.stored = answered.preferences;
         }
     }
 
     /// Replaces the stored offsets if this device knows other ones for the same zone.
     pub(crate) fn refresh_offsets(&mut self, session: &mut Session) {
-        if std::mem::replace(&mut self.is_zone_checked, true) {
+        if self.is_zone_checked {
             return;
         }
+        self.is_zone_checked = true;
 
         let stored = &self.current().time_zone;
         let now_ms = session.clock_ms();
@@ -100,28 +126,35 @@ impl Notifications {
     /// timer has expired.
     pub(crate) fn advance(&mut self, session: &Session) -> bool {
         let now_ms = session.clock_ms();
-        let next = self.current().next_change_ms(now_ms).filter(|ms| *ms < u64::MAX);
-        let next = next.map(|ms| session.now() + Duration::from_millis(ms - now_ms).min(TIMER_MAX));
+        let has_expired = self.quiet_changes_at.is_some_and(|at| at <= session.now());
 
-        let previous = std::mem::replace(&mut self.changes_at, next);
-        previous.is_some_and(|at| at <= session.now())
+        self.quiet_changes_at = self.next_quiet_change_ms(now_ms).map(|change_ms| {
+            let wait = Duration::from_millis(change_ms - now_ms);
+            session.now() + wait.min(TIMER_MAX)
+        });
+        has_expired
+    }
+
+    /// The Unix millisecond at which the quiet time next starts or ends, if it does.
+    fn next_quiet_change_ms(&self, now_ms: u64) -> Option<u64> {
+        self.current().next_change_ms(now_ms).filter(|change_ms| *change_ms != NEVER_MS)
     }
 
     pub(crate) fn render(&self, session: &Session) -> NotificationSettings {
         let preferences = self.current();
+        let now_ms = session.clock_ms();
+        let is_quiet = self.is_quiet(session);
         NotificationSettings {
             do_not_disturb: match preferences.paused_until_ms {
-                u64::MAX => DoNotDisturb::On,
-                until if session.clock_ms() < until => DoNotDisturb::Until(until),
+                NEVER_MS => DoNotDisturb::On,
+                until_ms if now_ms < until_ms => DoNotDisturb::Until(until_ms),
                 _ => DoNotDisturb::Off,
             },
             quiet_hours: preferences.quiet_hours,
             weekend_quiet_hours: preferences.weekend_quiet_hours,
-            quiet_until_ms: preferences
-                .next_change_ms(session.clock_ms())
-                .filter(|ms| self.is_quiet(session) && *ms < u64::MAX),
+            quiet_until_ms: self.next_quiet_change_ms(now_ms).filter(|_| is_quiet),
             time_zone: preferences.time_zone.name.clone(),
-            is_quiet: self.is_quiet(session),
+            is_quiet,
             requires_at: preferences.requires_at,
             silences_urgent: preferences.silences_urgent,
         }
@@ -134,7 +167,9 @@ fn has_other_offsets(device: &TimeZone, stored: &TimeZone, now_ms: u64) -> bool 
         return false;
     }
 
+    // The zones can only begin to differ where one of them changes its offset, so compare them at
+    // those times. For a change in the past, compare them now.
     let changes = device.offsets.iter().chain(&stored.offsets);
-    let mut times = changes.map(|(from_ms, _)| now_ms.max(*from_ms));
-    times.any(|at| device.offset_at(at) != stored.offset_at(at))
+    let mut times_ms = changes.map(|(from_ms, _)| now_ms.max(*from_ms));
+    times_ms.any(|at_ms| device.offset_at(at_ms) != stored.offset_at(at_ms))
 }
