@@ -1,7 +1,15 @@
 //! The types that `chatty_client::face` exposes, frozen as they were released in 0.1.
 //!
-//! They are exhaustive, so adding a field or variant would break programs that use them. Nothing else in chatty uses
-//! them: new features go into [`crate::model`], and `From` converts between the two.
+//! With that API, a program is a front end: it passes the user's [`Act`]s to the client, and draws
+//! the [`Screen`] for the part of the timeline that a [`Look`] selects.
+//!
+//! The types are exhaustive, so adding a field or variant would break programs that use them.
+//! Nothing else in chatty uses them: new features go into [`crate::model`], and `From` converts
+//! between the two.
+//!
+//! Their names are older than the glossary. The *front* is the active conversation, a *line* is a
+//! timeline entry, a *call* is a mention or its notification, and a *closed* room is a private one.
+//! Each type's comment names its counterpart in the model.
 
 mod convert;
 
@@ -15,6 +23,8 @@ pub use crate::model::{ConversationId as Conv, EntryId as LineId};
 use crate::text::Span;
 
 /// A user action.
+///
+/// Its counterpart is [`crate::model::Action`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Act {
     /// Replaces the active conversation's draft with the composer's text.
@@ -27,16 +37,17 @@ pub enum Act {
     Settle(Affair),
     /// Makes a conversation active.
     Go(Conv),
-    /// Opens a room by name, joining it if necessary. With `@`, opens a direct conversation.
+    /// Opens a room by name, joining it if necessary. A name that starts with `@` opens the direct
+    /// conversation with that user.
     Find(String),
     /// Opens the next conversation with mentions, else the next with unread messages, else the one
     /// the user came from.
     NextWithNews,
     /// Leaves a room, or removes a direct conversation from the list.
     Leave(Conv),
-    /// Mutes or unmutes a conversation.
+    /// Mutes a conversation with [`Switch::On`], or unmutes it with [`Switch::Off`].
     Mute(Conv, Switch),
-    /// Reports the lowest entry that has been on screen.
+    /// Reports the lowest entry that has been on screen, which marks everything up to it as read.
     Shown(LineId),
     /// Fetches a page of older entries.
     Older,
@@ -51,6 +62,8 @@ pub enum Act {
 }
 
 /// The part of the active conversation's timeline to include: the viewport.
+///
+/// Its counterpart is [`crate::model::Viewport`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Look {
     /// The maximum number of entries.
@@ -60,6 +73,8 @@ pub struct Look {
 }
 
 /// Everything that a front end draws.
+///
+/// Its counterpart is [`crate::model::Snapshot`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Screen {
     /// The user's nickname.
@@ -77,6 +92,8 @@ pub struct Screen {
 }
 
 /// The state of the connection to the cluster.
+///
+/// Its counterpart is [`crate::model::ConnectionState`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Standing {
     /// Connected to a server.
@@ -93,6 +110,8 @@ pub enum Standing {
 }
 
 /// A server of the cluster.
+///
+/// Its counterpart is [`crate::model::ServerStatus`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerSeen {
     /// Its name.
@@ -103,7 +122,9 @@ pub struct ServerSeen {
     pub is_mine: bool,
 }
 
-/// A conversation in the list.
+/// A row of the conversation list. For a timeline entry, see [`Line`].
+///
+/// Its counterpart is [`crate::model::ConversationSummary`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// The conversation's ID.
@@ -114,8 +135,8 @@ pub struct Entry {
     pub is_closed: bool,
     /// The number of unread messages; 100 means 100 or more. Always 0 if muted.
     pub unread: u8,
-    /// Unread mentions, highlights and direct messages. Muting leaves only mentions by name in
-    /// rooms.
+    /// The number of unread mentions, messages with a highlight word, and direct messages. If the
+    /// conversation is muted, only mentions by name in a room count.
     pub calls: u8,
     /// Whether it is muted.
     pub is_muted: bool,
@@ -126,6 +147,8 @@ pub struct Entry {
 }
 
 /// The active conversation.
+///
+/// Its counterpart is [`crate::model::ActiveConversation`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Front {
     /// The conversation's ID.
@@ -134,7 +157,8 @@ pub struct Front {
     pub name: String,
     /// Whether it is a private room.
     pub is_closed: bool,
-    /// The user's rank. If `None`, the server does not report it, so offer every action.
+    /// The user's rank in the room. `None` if the server does not report it, in which case a front
+    /// end should offer every action.
     pub rank: Option<Rank>,
     /// The topic, which may be empty.
     pub topic: String,
@@ -142,9 +166,9 @@ pub struct Front {
     pub pins: u16,
     /// The entries in the viewport, oldest first.
     pub lines: Vec<Line>,
-    /// What precedes the first of them.
+    /// What precedes `lines`.
     pub older: Older,
-    /// The number of entries after the last of them.
+    /// The number of entries after `lines`.
     pub newer: usize,
     /// The first entry that was unread when the conversation was opened, if it is loaded.
     pub first_new: Option<LineId>,
@@ -155,14 +179,17 @@ pub struct Front {
     pub crowd: Crowd,
     /// The composer's text.
     pub draft: String,
-    /// Why the user cannot send messages now, in which case the draft stays. `None` if they can.
+    /// Why the user cannot send messages now, or `None` if they can. While it is set,
+    /// [`Act::Enter`] leaves a message in the draft.
     pub silence: Option<String>,
-    /// Whether the draft is waiting for a user lookup or a login, and so does not belong to this
-    /// conversation.
+    /// Whether the draft was typed while a user lookup or a login is pending. Such a draft is meant
+    /// for the conversation that opens next, not for this one.
     pub is_typed_ahead: bool,
 }
 
 /// What precedes the entries in the viewport.
+///
+/// Its counterpart is [`crate::model::HistoryState`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Older {
     /// Entries that are already loaded; a larger viewport includes them.
@@ -176,17 +203,21 @@ pub enum Older {
 }
 
 /// A room's member list.
+///
+/// Its counterpart is [`crate::model::MemberList`].
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Crowd {
     /// The number of members.
     pub count: u32,
-    /// How many of them are online.
+    /// How many members are online.
     pub here: u32,
     /// The first 100 members: online, then away, then offline.
     pub people: Vec<Person>,
 }
 
 /// A timeline entry, ready to draw.
+///
+/// Its counterpart is [`crate::model::TimelineEntry`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
     /// The entry's ID.
@@ -208,6 +239,8 @@ pub struct Line {
 }
 
 /// The author of a timeline entry.
+///
+/// Its counterpart is [`crate::model::Author`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Who {
     /// The account.
@@ -219,13 +252,15 @@ pub struct Who {
 }
 
 /// The kind of a timeline entry.
+///
+/// Its counterpart is [`crate::model::EntryKind`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Kind {
     /// An ordinary message: "cook: soup".
     Said,
     /// An action, sent with `/me`: "cook stirs".
     Done,
-    /// A notice, sent with `/notice` and usually by a bot: "backup: all is stored".
+    /// A notice, sent with `/notice` and usually by a bot: "backup: finished".
     Notice,
     /// An event: "cook joined". The text starts with the nickname.
     Happened,
@@ -236,13 +271,15 @@ pub enum Kind {
 }
 
 /// The delivery state of a message.
+///
+/// Its counterpart is [`crate::model::DeliveryState`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum State {
     /// Not acknowledged yet.
     Sending,
     /// Stored on one server.
     Stored,
-    /// Stored on a majority of servers. Also the state of everyone else's entries.
+    /// Replicated: stored on a majority of servers. Everyone else's entries always have this state.
     Safe,
     /// Not sent, for this reason.
     Refused(String),
@@ -251,6 +288,8 @@ pub enum State {
 }
 
 /// A request about the user's account, or about the cluster.
+///
+/// Its counterpart is [`crate::model::AccountAction`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Affair {
     /// Registers the account with this name and password.
@@ -259,17 +298,20 @@ pub enum Affair {
     LogIn(String, Secret),
     /// Changes the password: the current one, then the new one.
     ChangePassword(Secret, Secret),
-    /// Revokes a device, which then needs the password.
+    /// Logs out a device, which needs the password to log in again.
     TakeBack(DeviceId),
-    /// Creates an invitation to a room, or only to the cluster, for this many users.
+    /// Creates an invitation that this many users can accept. It is to the room, or with `None`
+    /// only to the cluster.
     Invite(Option<RoomId>, u32),
     /// Suspends a user, with a reason.
     Suspend(AccountId, String),
     /// Lifts a suspension.
     Restore(AccountId),
-    /// Releases the name of a guest who does not return.
+    /// Releases the nickname of a guest (a user without a password) who does not return, so that
+    /// someone else can take it.
     Free(AccountId),
-    /// Grants or revokes permission to invite users to the cluster, or transfers ownership.
+    /// Sets a user's rank in the cluster. That grants or revokes the permission to invite users, or
+    /// transfers ownership.
     Office(AccountId, Rank),
     /// Appoints a moderator for a room that has none.
     Op(RoomId, AccountId),
@@ -282,6 +324,8 @@ pub enum Affair {
 }
 
 /// Whether the user can see the front end.
+///
+/// Its counterpart is [`crate::model::Visibility`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sees {
     /// It is on screen.
@@ -290,7 +334,10 @@ pub enum Sees {
     Nobody,
 }
 
-/// A notification of a mention or direct message that the user is not looking at.
+/// A notification of a mention or direct message that the user is not looking at. It has nothing to
+/// do with voice calls.
+///
+/// Its counterpart is [`crate::model::Notification`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
     /// Where the message was sent.
