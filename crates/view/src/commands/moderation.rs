@@ -203,7 +203,7 @@ pub(crate) fn run_moderation(
     let room = match (active, &command) {
         (ConversationId::Room(room), _) => room,
         // Creating a group needs no room, so this ID is never used.
-        (ConversationId::Person(_), ModerationCommand::Group(_)) => RoomId::default(),
+        (_, ModerationCommand::Group(_) | ModerationCommand::PrivateGroup(_)) => RoomId::default(),
         (ConversationId::Person(_), _) => return conversations.show_needs_room(active, session),
     };
 

@@ -1,6 +1,7 @@
 //! Requests from dialogs and menus.
 
 use chatty_protocol::features::moderation::ban::{Ban, BanAction};
+use chatty_protocol::features::room::group::CreateGroup;
 use chatty_protocol::features::room::modes::{RoomMode, SetRoomMode};
 
 use super::*;
@@ -61,6 +62,14 @@ fn a_topic_stays_text_and_leaves_the_draft() {
         assert_eq!(postcard::from_bytes::<Topic>(body).unwrap().text.as_deref(), Some(topic));
         assert_eq!(front_end.view.draft(), "half");
     }
+}
+
+#[test]
+fn a_group_can_be_created_from_a_direct_conversation() {
+    let mut front_end = in_deck();
+    front_end.types("/msg cook");
+    front_end.act(Action::Request(Request::CreateGroup(vec!["cook".into(), "mate".into()])));
+    assert_eq!(front_end.requested::<CreateGroup>().len(), 1);
 }
 
 #[test]
