@@ -19,7 +19,7 @@ use crate::commands::grammar::password_at;
 use crate::composer::Composer;
 use crate::conversations::Conversations;
 use crate::conversations::state::join_drafts;
-use crate::model::{ConversationId, EntryKind};
+use crate::model::EntryKind;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
 use crate::tr;

@@ -7,8 +7,7 @@
 //! 1. [`ActivityReader::unread_logs`] uses the user's record to find the logs whose newest reply is
 //!    after the user's position.
 //! 2. [`ActivityReader::unread_replies`] scans the thread for those logs' replies. It may find
-//! none,
-//!    for example if they were deleted or are the user's own.
+//!    none, for example if they were deleted or are the user's own.
 
 use std::collections::BTreeMap;
 

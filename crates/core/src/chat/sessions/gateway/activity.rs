@@ -288,7 +288,7 @@ impl GatewayContext<'_> {
         &'a self,
         account: AccountId,
         claimed: impl IntoIterator<Item = &'a str>,
-    ) -> Names {
+    ) -> NamesBefore {
         let state = &self.chat.state;
 
         // A visitor reserves a name while the other servers are checked for earlier claims.

@@ -18,7 +18,7 @@ use super::notices::{NOBODY, Notice};
 use super::{GATEWAYS_FROM, GatewayContext, Progress};
 use crate::chat::servers::ephemeral;
 use crate::node::settle::WAIT_MAX;
-use crate::types::id::{AccountId, Origin, SessionId};
+use crate::types::id::{Origin, SessionId};
 use crate::types::time::Time;
 
 /// This server's barriers, and the confirmations that it has yet to send. A session waits at one
