@@ -211,7 +211,7 @@ fn password_is_not_sent_after_malformed_command() {
         "/login\nann correct",
         "/logni ann correct\nhorse",
     ] {
-        assert_eq!(wrong(line), perhaps_a_password(), "{line:?}");
+        assert_eq!(wrong(line), possible_password_error(), "{line:?}");
         assert!(password_at(line).is_some(), "{line:?}");
     }
     for line in ["// login is a word here", "/ or login again"] {
