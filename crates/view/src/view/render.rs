@@ -1,6 +1,19 @@
-//! Builds the [`Snapshot`] that a front end draws, from the view's state.
+//! Builds the [`Snapshot`] that a front end draws, and the completions for its composer.
 //!
-//! Nothing is built until the front end asks, and of the timeline only the entries in its [`Viewport`] are.
+//! Nothing is built until the front end asks, and only the timeline entries in its [`Viewport`] are
+//! rendered. To *render* is to turn the view's state into the types of `crate::model`: a stored
+//! [`RawEntry`], for example, becomes a [`TimelineEntry`]. Most parts of the view render their own
+//! state. This module puts the results together, and fills in whatever depends on several parts.
+//!
+//! Terms:
+//! - A *note* is a timeline entry that only this client has, such as the output of a command.
+//! - A *group conversation* is a room that users see as direct messages between three or more
+//!   people. A *user group* is unrelated: it is a set of users who can be mentioned by one `@name`.
+//! - An *imported conversation* is a room that holds direct messages imported from another chat.
+//!   Like a group conversation, it has a generated name, which `Rooms::apply_title` replaces with
+//!   the names of its members.
+//! - *Activity* is the feature that tracks the user's mentions, threads and saved messages. It is
+//!   on only if both the front end and the server support it.
 
 mod attention;
 mod messages;
@@ -12,6 +25,7 @@ use chatty_protocol::event::Rank;
 use chatty_protocol::features::room::flags::archived_reason;
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, Writers};
 use chatty_protocol::features::timeline::conversations::UNREAD_COUNT_MAX;
+use chatty_protocol::time::Key;
 use chatty_protocol::types::content::Kind;
 
 use crate::commands::{completion, grammar};
@@ -35,13 +49,24 @@ struct SidebarCounts {
     mentions: u8,
 }
 
+/// The first criterion by which the sidebar is sorted. Ties are broken by name.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum SidebarOrder {
+    /// An ordinary room. These come first, and all tie.
+    Room,
+    /// A direct, group or imported conversation, with the key of its newest message. The most
+    /// recent comes first, and those without a key come last.
+    Direct(Reverse<Option<Key>>),
+}
+
 impl View {
     /// Everything that a front end draws.
     pub fn snapshot(&self, viewport: &Viewport) -> Snapshot {
         Snapshot { conversations: self.conversation_list(), ..self.snapshot_without_list(viewport) }
     }
 
-    /// The snapshot without [`Self::conversation_list`], whose cost grows with the number of rooms.
+    /// The snapshot with an empty list of conversations. That saves the cost of
+    /// [`Self::conversation_list`], which grows with the number of rooms.
     pub fn snapshot_without_list(&self, viewport: &Viewport) -> Snapshot {
         Snapshot {
             me: self.session.client().called().to_owned(),
@@ -74,17 +99,21 @@ impl View {
             activity: self.render_activity(),
             rooms: self.rooms.render(),
             prompts: self.prompts.render(&self.conversations),
+            // A caller that asks for no timeline entries gets no previews of unread ones either.
             unread: if viewport.count == 0 { Vec::new() } else { self.render_unread() },
             requires_invitation: self.rooms.requires_invitation,
             are_files_off: self.files.are_off,
         }
     }
 
+    /// The state of the apps, with their statuses in the active conversation. `typists` tracks
+    /// those statuses along with the users who are typing.
     fn render_apps(&self) -> AppsState {
         let statuses = self.typists.statuses_in(self.conversations.active_id(), &self.preferences);
         AppsState { statuses, ..self.apps.render(&self.composer, &self.conversations) }
     }
 
+    /// The open search and its hits, or `None` if no search is open.
     fn render_search(&self) -> Option<SearchState> {
         let mut search = self.search.render(&self.preferences)?;
         for hit in &mut search.hits {
@@ -94,6 +123,8 @@ impl View {
         Some(search)
     }
 
+    /// The user's *plans*, which are their reminders and scheduled messages, and their drafts.
+    /// `None` until the plans are loaded.
     fn render_plans(&self) -> Option<PlansState> {
         let mut plans = self.plans.render(&self.messages, &self.conversations, &self.session)?;
         for item in &mut plans.reminders {
@@ -109,29 +140,31 @@ impl View {
         Some(plans)
     }
 
-    /// The active conversation's entry that is `by` entries after `from`, or after the start.
-    /// `None` if there are too few.
+    /// The entry that is `by` entries after `from` in the active conversation, not counting hidden
+    /// ones. Without `from`, the count starts at the top of the loaded timeline. `None` if there
+    /// are too few entries.
     pub fn below(&self, from: Option<EntryId>, by: usize) -> Option<EntryId> {
         let timeline = &self.conversations.active()?.timeline;
         timeline.entry_after(from, by, |entry| self.preferences.is_wanted(entry))
     }
 
-    /// The conversations in the sidebar's order: rooms by name, then direct conversations, most recent first. Dormant
-    /// ones, which have only old imported messages, come last.
+    /// The conversations in the sidebar's order: rooms by name, then direct, group and imported
+    /// conversations, most recent first. *Dormant* conversations, which have only old imported
+    /// messages, come last.
     pub fn conversation_list(&self) -> Vec<ConversationSummary> {
         let imported = &self.session.imported;
         let mut listed: Vec<(&ConversationId, &Conversation)> = self.conversations.iter().collect();
         listed.retain(|(conv, conversation)| self.belongs_in_list(**conv, conversation));
         listed.sort_by_cached_key(|(conv, conversation)| {
-            let name = conversation.name.to_lowercase();
-            let is_sorted_by_name = matches!(conv, ConversationId::Room(_))
+            let is_ordinary_room = matches!(conv, ConversationId::Room(_))
                 && !conv.is_group_conversation()
                 && imported.state(**conv).is_none();
-            if is_sorted_by_name {
-                (0, Reverse(None), name, **conv)
+            let order = if is_ordinary_room {
+                SidebarOrder::Room
             } else {
-                (1, Reverse(conversation.counts.newest), name, **conv)
-            }
+                SidebarOrder::Direct(Reverse(conversation.counts.newest))
+            };
+            (order, conversation.name.to_lowercase(), **conv)
         });
 
         let dormant = imported.dormant(&self.conversations);
@@ -139,41 +172,52 @@ impl View {
             .into_iter()
             .map(|(conv, conversation)| self.summarize(*conv, conversation, dormant.contains(conv)))
             .collect();
+
+        // The sort is stable, so it only moves the dormant conversations to the end.
         summaries.sort_by_key(|summary| summary.is_dormant);
         summaries
     }
 
+    /// Whether a conversation has a row in the sidebar.
     fn belongs_in_list(&self, conv: ConversationId, conversation: &Conversation) -> bool {
-        // An imported room's messages may be shown as the history of a direct conversation instead.
+        // Some imported conversations are shown as the earlier history of a direct conversation.
         if self.session.imported.shown_in(conv).is_some() {
             return false;
         }
 
-        // A room that never opened is only on screen to show why the user couldn't join.
-        let is_failed_join = self.prompts.is_wanted
-            && conversation.was_never_opened()
-            && !conversation.has_unsent_text();
+        // A room that never opened is only on screen to show why the user couldn't join. A front
+        // end with prompts, which shows failures outside the timeline, gives it no row unless it
+        // holds text that the user wrote.
+        let has_prompts = self.prompts.is_wanted;
+        let is_failed_join =
+            has_prompts && conversation.was_never_opened() && !conversation.has_unsent_text();
         !is_failed_join
     }
 
-    /// A conversation's row in the sidebar. With `may_be_dormant`, the row is dormant unless the user has a use for it.
+    /// A conversation's row in the sidebar. `may_be_dormant` says that the conversation has only
+    /// old imported messages. The row is then dormant, unless the conversation is in use.
     fn summarize(
         &self,
         conv: ConversationId,
         conversation: &Conversation,
         may_be_dormant: bool,
     ) -> ConversationSummary {
+        // The other members, if this is a group conversation or an imported one.
         let group = self.rooms.group(conv, &self.session);
         let SidebarCounts { unread, mentions } =
             self.sidebar_counts(conv, conversation, group.is_some());
 
         let is_active = self.conversations.active_id() == Some(conv);
-        let was_opened = is_active
-            || matches!(conv, ConversationId::Room(room) if self.conversations.opened_groups().contains(&room));
+        let was_opened = match conv {
+            ConversationId::Room(room) => {
+                is_active || self.conversations.opened_groups().contains(&room)
+            }
+            ConversationId::Person(_) => is_active,
+        };
         let is_archived = self.rooms.is_archived(conv);
         let is_imported = self.session.imported.state(conv).is_some();
         let is_favourite = self.rooms.is_favourite(conv, &self.session);
-        let is_used = is_favourite || unread > 0 || !conversation.draft.is_empty() || is_active;
+        let is_in_use = is_favourite || unread > 0 || !conversation.draft.is_empty() || is_active;
 
         ConversationSummary {
             id: conv,
@@ -198,10 +242,12 @@ impl View {
             section: self.rooms.section(conv),
             external_members: self.rooms.external_members(conv),
             is_imported,
-            is_dormant: may_be_dormant && !is_used,
+            is_dormant: may_be_dormant && !is_in_use,
         }
     }
 
+    /// The numbers of unread messages and mentions in a conversation's row. `is_group` is true for
+    /// a group conversation or an imported one.
     fn sidebar_counts(
         &self,
         conv: ConversationId,
@@ -214,27 +260,35 @@ impl View {
 
         let UnreadCounts { unread, mentions, .. } = conversation.counts;
         let counts = if self.is_being_read(conv, conversation) {
-            (0, 0)
+            SidebarCounts::default()
         } else if self.preferences.is_silenced(conv, &self.session) {
-            // A muted room still shows its mentions.
+            // The conversation is muted, or is with an ignored user. A muted room still shows its
+            // mentions.
             match conv {
-                ConversationId::Room(_) => (0, mentions),
-                ConversationId::Person(_) => (0, 0),
+                ConversationId::Room(_) => SidebarCounts { unread: 0, mentions },
+                ConversationId::Person(_) => SidebarCounts::default(),
             }
         } else {
+            // Older clients may send to the imported conversation that is this one's earlier
+            // history. Those are direct messages, so they also count as mentions.
             let in_history = self.unread_in_history(conv);
             let total = |count: u8| count.saturating_add(in_history).min(UNREAD_COUNT_MAX);
-            (total(unread), total(mentions))
+            SidebarCounts { unread: total(unread), mentions: total(mentions) }
         };
+
+        // Activity adds its unread mentions and threads, and the messages marked as unread.
+        let counts = (counts.unread, counts.mentions);
         let (unread, mentions) = self.attention.items.add_to_counts(conv, counts, &self.session);
 
-        // If every message of a group notifies the user, each counts as a mention, like a direct message.
+        // If every message of a group conversation notifies the user, each counts as a mention,
+        // like a direct message.
         let counts_every_message = is_group && self.preferences.notifies_all(conv, &self.session);
         let mentions = if counts_every_message { mentions.max(unread) } else { mentions };
         SidebarCounts { unread, mentions }
     }
 
-    /// The active conversation with the entries in the viewport, or `None` if no conversation is active.
+    /// The active conversation with the entries in the viewport, or `None` if no conversation is
+    /// active.
     fn render_active(&self, viewport: &Viewport) -> Option<ActiveConversation> {
         let conv = self.conversations.active_id()?;
         let conversation = self.conversations.get(&conv)?;
@@ -248,6 +302,7 @@ impl View {
             .map(|entry| self.render_entry(conv, entry, &matcher))
             .collect();
 
+        // The first unread entry may be in the viewport, above it, or not even loaded.
         let unread_start = first_unread_in(conversation, &self.preferences, &self.session);
         let first_unread = if let EntryLocation::Here(id) = unread_start { Some(id) } else { None };
         for shown in &mut entries {
@@ -264,6 +319,9 @@ impl View {
         let is_archived = self.rooms.is_archived(conv);
         let draft = self.composer.draft(&self.conversations);
 
+        // The focus is the entry to which the user last jumped. It counts only while it is loaded.
+        let focus = self.navigation.focused().filter(|focus| timeline.get(focus.entry).is_some());
+
         Some(ActiveConversation {
             id: conv,
             name: conversation.name.clone(),
@@ -277,7 +335,7 @@ impl View {
             history: window.older,
             newer: window.newer,
             has_unloaded_newer: timeline.has_unloaded_newer(),
-            focus: self.navigation.focused().filter(|focus| timeline.get(focus.entry).is_some()),
+            focus,
             thread: self.render_thread(conv, conversation, &matcher),
             typing: self.typists.typing_in(conv, &self.preferences),
             composer_mode: self.render_composer_mode(conv),
@@ -322,6 +380,8 @@ impl View {
         let timeline = &conversation.timeline;
         let mut window = timeline
             .window(viewport.count, viewport.last, |entry| self.preferences.is_wanted(entry));
+
+        // While the newest page loads in place of these entries, show the history as loading too.
         let is_reloading =
             window.older == HistoryState::Unloaded && timeline.below() == NewerEntries::Loading;
         if is_reloading {
@@ -332,7 +392,8 @@ impl View {
 
     /// The user's rank in a conversation, or `None` if it is unknown.
     fn effective_rank(&self, conv: ConversationId, conversation: &Conversation) -> Option<Rank> {
-        // Administrators also moderate the public rooms that they haven't joined. For the owner, see `can_moderate`.
+        // Administrators also moderate the public rooms that they haven't joined. The owner gets no
+        // rank here, because `can_moderate` allows them at any rank.
         let chat = &self.account.state().chat;
         let is_public_room =
             matches!(conv, ConversationId::Room(_)) && conversation.join_policy == Door::Open;
@@ -340,22 +401,27 @@ impl View {
         conversation.rank.or(administers.then_some(Rank::Op))
     }
 
-    /// Whether the user moderates a conversation in which they have this rank. The owner does so at any rank.
+    /// Whether the user moderates a conversation in which they have this rank. The cluster's owner
+    /// does so at any rank.
     fn can_moderate(&self, conv: ConversationId, rank: Option<Rank>) -> bool {
+        let is_moderator = rank.is_some_and(|rank| rank >= Rank::Op);
         matches!(conv, ConversationId::Room(_))
             && !conv.is_group_conversation()
-            && (rank >= Some(Rank::Op) || self.account.state().chat.is_owner)
+            && (is_moderator || self.account.state().chat.is_owner)
             && self.conversations.removal_reason(conv).is_none()
     }
 
     /// Why the user can't send messages to a conversation now, if they can't.
     fn reason_not_to_send(&self, conv: ConversationId) -> Option<String> {
-        if let Some(awaited) = self.composer.awaits() {
-            return Some(awaited);
+        // A user lookup or a login is in progress. The text is, for example, "Looking for ann".
+        if let Some(progress) = self.composer.awaits() {
+            return Some(progress);
         }
         if self.rooms.is_archived(conv) {
             return Some(translate(&archived_reason()));
         }
+
+        // `waiting_reason` applies if the other user of an imported conversation hasn't joined yet.
         self.conversations.read_only_reason(conv).or_else(|| self.waiting_reason(conv))
     }
 
@@ -366,11 +432,14 @@ impl View {
         entry: &RawEntry,
         matcher: &MentionMatcher,
     ) -> TimelineEntry {
+        // Show the entry with the user's changes that no server has confirmed yet, and with the
+        // current nicknames of the users whom it mentions.
         let (entry, pending) = self.session.with_queued_changes(conv, entry);
         let entry = self.with_current_nicks(conv, entry);
         let entry = entry.as_ref();
 
-        // An entry that mentions user groups needs a matcher of its own, which highlights their names too.
+        // An entry that mentions user groups needs a matcher of its own, which highlights their
+        // names too.
         let groups = mentioned_groups(entry);
         let has_groups = !groups.is_empty();
         let matcher_with_groups = has_groups.then(|| {
@@ -385,20 +454,26 @@ impl View {
         });
         let is_own = author.as_ref().is_some_and(|author| author.is_me);
         let is_mention = !is_own && (entry.mentions_me || mentions_me(&plain));
+
+        // `text` is formatted. `unformatted` leaves the markup as it was typed, for the front ends
+        // that use the types in `crate::released`. It is `None` if the text has no styles.
         let (text, unformatted) = match &entry.markup {
             Some(markup) => (markup.spans(matcher), markup.has_styles().then_some(plain)),
             None => (plain.into_iter().map(Into::into).collect(), None),
         };
+
+        // The user whom a moderator's event is about, such as the one who was banned.
+        let target = entry
+            .target
+            .as_deref()
+            .map(|(account, nick)| Author::new(*account, nick, *account == self.session.me()));
         let is_call = entry.message_kind == Kind::Call;
 
         let mut shown = TimelineEntry {
             id: entry.id,
             kind: entry.kind,
             membership: entry.membership,
-            target: entry
-                .target
-                .as_deref()
-                .map(|(account, nick)| Author::new(*account, nick, *account == self.session.me())),
+            target,
             author,
             time_ms: entry.time_ms,
             mentions_me: is_mention,
@@ -417,13 +492,15 @@ impl View {
 
         shown.set_delivery(entry.state.clone());
         if entry.file.is_some() {
+            // The unformatted text starts with the file's label.
             shown.unformatted = Some(spans(&entry.labelled(&entry.text), matcher));
         }
         self.add_feature_details(conv, entry, matcher, &mut shown);
         shown
     }
 
-    /// An entry's text without any markup applied. Only messages have names highlighted.
+    /// An entry's text with its links and names recognised, but without any markup applied. Only
+    /// messages have names highlighted.
     fn plain_spans(
         &self,
         conv: ConversationId,
@@ -435,13 +512,13 @@ impl View {
                 spans(&entry.text, matcher)
             }
             EntryKind::Info | EntryKind::Error | EntryKind::Event => {
-                let pins = self.pins_text(conv, entry.id);
-                spans(pins.as_ref().unwrap_or(&entry.text), &MentionMatcher::default())
+                let pin_list = self.pins_text(conv, entry.id);
+                spans(pin_list.as_ref().unwrap_or(&entry.text), &MentionMatcher::default())
             }
         }
     }
 
-    /// Lets each feature add its part to a rendered entry.
+    /// Lets each feature add its part to `shown`, which is the rendered form of `entry`.
     fn add_feature_details(
         &self,
         conv: ConversationId,
@@ -452,12 +529,16 @@ impl View {
         self.add_message_details(conv, entry, shown);
         self.add_attention(conv, entry, shown);
 
-        let loaded =
-            self.conversations.get(&conv).into_iter().flat_map(|room| room.timeline.newest_first());
-        crate::paging::render(entry, loaded, self.session.me(), shown);
+        // "Paging" here means alerts that page people, and not pages of history.
+        let conversation = self.conversations.get(&conv);
+        let loaded_entries =
+            conversation.into_iter().flat_map(|conversation| conversation.timeline.newest_first());
+        crate::paging::render(entry, loaded_entries, self.session.me(), shown);
+
         self.add_mentioned(entry, shown);
         self.polls.render(conv, entry, matcher, shown, &self.session);
 
+        // A quotation previews the message that the entry forwards or links to.
         let sources = Sources {
             files: &self.files,
             messages: &self.messages,
@@ -473,15 +554,22 @@ impl View {
         });
     }
 
-    /// The current text of a note, if it is the list of pinned messages.
+    /// The current text of the note that lists the pinned messages, or `None` if `note` is any
+    /// other entry. The text is built anew each time, so it follows edits and deletions.
     fn pins_text(&self, conv: ConversationId, note: EntryId) -> Option<String> {
         let conversation = self.conversations.get(&conv)?;
-        let (_, pinned) = conversation.pins_note.as_ref().filter(|(id, _)| *id == note)?;
-        let pinned = pinned.iter().filter_map(|message| conversation.message(*message));
-        Some(crate::commands::format::pinned(&pinned.collect::<Vec<_>>()))
+        let (pins_note, pinned) = conversation.pins_note.as_ref()?;
+        if *pins_note != note {
+            return None;
+        }
+
+        let messages: Vec<&RawEntry> =
+            pinned.iter().filter_map(|message| conversation.message(*message)).collect();
+        Some(crate::commands::format::pinned(&messages))
     }
 
-    /// The completions for the word before the cursor, most likely first.
+    /// The completions for the last word of `before`, which is the text before the cursor. The most
+    /// likely come first.
     pub fn complete(&self, before: &str) -> Vec<String> {
         let room_names = self
             .conversations
@@ -499,12 +587,14 @@ impl View {
         completions.extend(self.apps.complete(before));
         completions.extend(self.complete_user_group(before));
         if self.session.has_activity() && grammar::password_at(before).is_none() {
+            // These are `@channel` and `@here`.
             completions.extend(self.attention.rules.complete(before, &self.conversations));
         }
         completions
     }
 
-    /// Whether a conversation is a room whose name the user knows. Groups and imported conversations have generated names.
+    /// Whether a conversation is a room whose name the user knows. Group conversations and imported
+    /// ones have generated names.
     fn is_known_by_name(&self, conv: ConversationId) -> bool {
         matches!(conv, ConversationId::Room(_))
             && self.rooms.group(conv, &self.session).is_none()

@@ -1,4 +1,10 @@
-//! Fetches and renders the [page of everything unread](crate::unread).
+//! Fetches and renders the screen that shows the user's unread messages from all conversations.
+//!
+//! That screen has a [`Preview`] for each conversation, with a few of its unread messages. They are
+//! fetched without opening the conversation, so they stay unread. [`Wanted`] says which messages a
+//! preview needs, as a list of *selections*, such as the room's latest messages or the new replies
+//! in one thread. Each selection takes one request, and a preview is being fetched for as long as
+//! it holds the ticket of any. The state is in [`crate::unread`].
 
 use chatty_protocol::client::{Answer, Ticket};
 
@@ -8,35 +14,40 @@ use crate::model::{ConversationId, TimelineEntry};
 use crate::requests::RequestPurpose;
 use crate::unread::{Preview, Wanted};
 
-/// The most conversations that are fetched at once.
+/// The maximum number of previews that are being fetched at once.
 const FETCHES_MAX: usize = 8;
 
 impl View {
-    /// Requests the messages of each preview that is missing or outdated. A preview holds one
-    /// conversation's unread messages. Without a server, it is filled from the cache.
+    /// Requests the messages of each preview that is missing or outdated. Runs after every input.
     pub(super) fn advance_unread(&mut self) {
+        // The previews are moved out, so that the loop can borrow the rest of the view.
         let mut previews = std::mem::take(&mut self.unread.previews);
-        let mut fetches = previews.iter().filter(|preview| !preview.tickets.is_empty()).count();
-        for preview in previews.iter_mut().filter(|preview| preview.tickets.is_empty()) {
+        let mut fetches = previews.iter().filter(|preview| is_fetching(preview)).count();
+
+        for preview in previews.iter_mut().filter(|preview| !is_fetching(preview)) {
             let conv = preview.conv;
             let Some(conversation) = self.conversations.get(&conv) else { continue };
             let is_muted = self.preferences.is_silenced(conv, &self.session);
             let wanted =
                 Wanted::of(conv, conversation, is_muted, &self.attention.items, &self.session);
+            let is_outdated = preview.requested.as_ref() != Some(&wanted);
+
             if !self.session.can_use_activity() {
-                preview
-                    .entries
-                    .get_or_insert_with(|| self.latest_cached(conv, wanted.latest.into()));
-            } else if fetches < FETCHES_MAX && preview.requested.as_ref() != Some(&wanted) {
+                // There is no server that can answer, so fill the preview from the offline cache.
+                if preview.entries.is_none() {
+                    preview.entries = Some(self.latest_cached(conv, wanted.latest.into()));
+                }
+            } else if is_outdated && fetches < FETCHES_MAX {
                 for selection in &wanted.selections {
                     self.session.read(conv, RequestPurpose::Unread, selection.clone());
                     preview.tickets.push(self.session.last_ticket());
                 }
 
-                if preview.tickets.is_empty() {
-                    preview.entries = Some(Vec::new());
-                } else {
+                if is_fetching(preview) {
                     fetches += 1;
+                } else {
+                    // There were no selections, because nothing is unread.
+                    preview.entries = Some(Vec::new());
                 }
                 preview.requested = Some(wanted);
             }
@@ -46,13 +57,15 @@ impl View {
 
     /// The last `count` cached entries of a conversation, without replies that stay in a thread.
     fn latest_cached(&mut self, conv: ConversationId, count: usize) -> Vec<RawEntry> {
-        let (entries, _) = self
+        let (entries, _has_older) = self
             .cached_entries(conv, |line| !line.event.details().attention.is_thread_only)
             .unwrap_or_default();
-        let older = entries.len().saturating_sub(count);
-        entries.into_iter().skip(older).map(|(_, entry)| entry).collect()
+        let excess = entries.len().saturating_sub(count);
+        entries.into_iter().skip(excess).map(|(_key, entry)| entry).collect()
     }
 
+    /// Adds the messages of one selection to their preview. `answer` is `None` if the request
+    /// failed, which counts as an empty page.
     pub(super) fn on_unread_page(
         &mut self,
         ticket: Ticket,
@@ -72,6 +85,7 @@ impl View {
         self.unread.on_response(ticket, entries);
     }
 
+    /// The previews that are loaded, each as its conversation and its entries.
     pub(super) fn render_unread(&self) -> Vec<(ConversationId, Vec<TimelineEntry>)> {
         self.unread
             .previews
@@ -80,13 +94,14 @@ impl View {
             .collect()
     }
 
-    /// Returns `None` until the preview's entries are loaded.
+    /// A preview's conversation and its messages, without deleted ones and those of ignored users.
+    /// `None` until the preview is loaded.
     fn render_unread_preview(
         &self,
         preview: &Preview,
     ) -> Option<(ConversationId, Vec<TimelineEntry>)> {
         let conv = preview.conv;
-        let names = self.preferences.highlight_names(conv, &self.conversations, &self.session);
+        let matcher = self.preferences.highlight_names(conv, &self.conversations, &self.session);
 
         let mut shown = Vec::new();
         for entry in preview.entries.as_ref()? {
@@ -94,9 +109,14 @@ impl View {
             let is_hidden = self.preferences.is_ignored(message.author)
                 || self.messages.deleted().contains(&self.session.identity(conv, message));
             if !is_hidden {
-                shown.push(self.render_entry(conv, entry, &names));
+                shown.push(self.render_entry(conv, entry, &matcher));
             }
         }
         Some((conv, shown))
     }
+}
+
+/// Whether any request for a preview is still unanswered.
+fn is_fetching(preview: &Preview) -> bool {
+    !preview.tickets.is_empty()
 }

@@ -1,4 +1,12 @@
-//! Builds the parts of a snapshot that surround messages: quotes, reactions, the thread and the composer's mode.
+//! Builds the parts of a snapshot that surround messages: quotes, reactions, the open thread, and
+//! the composer's mode, which says whether the draft is an edit or a reply.
+//!
+//! A *quote* is the preview that a reply shows of its *parent*, the message that it answers. A
+//! thread's *root* is its first message. The open thread keeps its replies in a timeline of its
+//! own, so a reply may be held twice: there, and in the conversation's timeline. A *note* is an
+//! entry that only this client has, such as the output of a command.
+//!
+//! Throughout, `shown` is the rendered form of `entry`, and `matcher` has the names to highlight.
 
 use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::message::{MessageRef, Reaction};
@@ -26,7 +34,8 @@ impl View {
     ) {
         shown.quote = entry.reply.map(|reply| self.quote(conv, reply.parent));
         let Some(message) = entry.message() else {
-            // No server has stored this entry. A message that is waiting for one can still be changed in place.
+            // The entry is not a message that a server has stored. If it is one that waits offline
+            // in the outbox, the user can still change it there.
             let is_unsent = self.unsent(entry.id).is_some();
             shown.can_edit = is_unsent && entry.message_kind == Kind::Text;
             shown.can_delete = is_unsent;
@@ -36,7 +45,7 @@ impl View {
         shown.mid = Some(message.mid);
         shown.link = Some(link::format(self.session.identity(conv, message)));
 
-        // The edit of a call is its ending, which no user wrote.
+        // The end of a call is recorded as an edit of its message, but no user wrote that edit.
         shown.is_edited = entry.is_edited && !shown.is_call;
         shown.reactions = entry
             .reactions
@@ -63,7 +72,7 @@ impl View {
             .is_some_and(|conversation| conversation.pinned.contains(&message));
     }
 
-    /// A reaction without the users whom the user ignores.
+    /// Summarizes who has reacted with one emoji, leaving out ignored users.
     fn summarize_reaction(&self, reaction: &Reaction) -> ReactionSummary {
         let names: Vec<String> = reaction
             .users
@@ -84,7 +93,8 @@ impl View {
         }
     }
 
-    /// A message that something refers to, or why it can't be shown.
+    /// The entry of a message that a quote, a thread or a panel refers to. The error says why the
+    /// message can't be shown.
     pub(super) fn referenced(
         &self,
         conv: ConversationId,
@@ -93,6 +103,7 @@ impl View {
         let conversation = self.conversations.get(&conv).ok_or(MessageStatus::Unavailable)?;
         match conversation.message(message) {
             Some(entry) if self.preferences.is_unblocked(entry) => Ok(entry),
+            // The user ignores its author.
             Some(_) => Err(MessageStatus::Unavailable),
             None if self.messages.deleted().contains(&self.session.identity(conv, message)) => {
                 Err(MessageStatus::Deleted)
@@ -121,6 +132,7 @@ impl View {
         Quote { state, author, text, link }
     }
 
+    /// Whether the draft is an edit or a reply, and of what. `None` for an ordinary message.
     pub(super) fn render_composer_mode(&self, conv: ConversationId) -> Option<ComposerMode> {
         Some(match self.composer.mode(&self.conversations)? {
             Mode::Edit(editing) => ComposerMode::Edit(editing.entry),
@@ -128,7 +140,7 @@ impl View {
         })
     }
 
-    /// A conversation's open thread, if it has one. `matcher` has the names to highlight.
+    /// A conversation's open thread, if it has one.
     pub(super) fn render_thread(
         &self,
         conv: ConversationId,
@@ -139,8 +151,11 @@ impl View {
         let timeline = &conversation.timeline;
         let root = self.referenced(conv, thread.root);
 
+        // Take all loaded replies, up to the newest, except those of ignored users.
         let is_wanted = |entry: &RawEntry| self.preferences.is_unblocked(entry);
         let window = thread.replies.window(usize::MAX, None, is_wanted);
+
+        // `divider` is the key of the first reply that was unread when the thread was opened.
         let first_unread =
             thread.position.divider.map(|key| thread.replies.first_from(key, is_wanted));
 
@@ -154,11 +169,15 @@ impl View {
             shown
         });
 
-        // While input is waiting for a lookup or a login, the composer holds the text that is typed meanwhile.
+        // While a user lookup or a login is in progress, input goes to a separate buffer. Show that
+        // instead of the thread's own draft.
         let mut draft = conversation.thread_drafts.get(thread.root).cloned().unwrap_or_default();
         if self.composer.awaits().is_some() {
             self.composer.draft(&self.conversations).clone_into(&mut draft.text);
         }
+
+        // An imported root doesn't count new replies, so they always go to the room's timeline too.
+        let is_root_imported = self.session.imported.room_of(conv, thread.root).is_some();
 
         Some(Thread {
             notes: self.render_notes_after(conv, thread.notes_after, timeline, matcher),
@@ -172,8 +191,7 @@ impl View {
             replies: replies.collect(),
             history: window.older,
             is_following: self.is_following(conv, thread),
-            also_sends_to_room: thread.also_sends_to_room
-                || self.session.imported.room_of(conv, thread.root).is_some(),
+            also_sends_to_room: thread.also_sends_to_room || is_root_imported,
             focus: thread.position.focus.filter(|focus| thread.replies.get(focus.entry).is_some()),
             has_unloaded_newer: thread.replies.has_unloaded_newer(),
         })
@@ -190,7 +208,7 @@ impl View {
     ) -> TimelineEntry {
         let mut shown = self.render_entry(conv, entry, matcher);
 
-        // The thread already shows its root.
+        // The thread already shows its root, so a direct reply doesn't quote it.
         if entry.reply.is_some_and(|reply| reply.parent == root) {
             shown.quote = None;
         }
@@ -203,8 +221,9 @@ impl View {
         shown
     }
 
-    /// The notes and private replies that were added to a timeline after an entry, oldest first. They answer what the user
-    /// last submitted in the thread's composer.
+    /// The responses to what the user last submitted in the thread's composer, oldest first. These
+    /// are the notes and the apps' private replies that were created after the entry ID `after`.
+    /// IDs grow with each new entry. `after` is `None` if nothing has been submitted there.
     fn render_notes_after(
         &self,
         conv: ConversationId,
