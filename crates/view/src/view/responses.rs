@@ -1,7 +1,18 @@
 //! Routes each response to the part of the view that is waiting for it.
 //!
-//! The session remembers a [`RequestPurpose`] for every pending request. `on_answer` matches on that purpose after a
-//! success, and `on_failed` after a failure.
+//! The session remembers two things about every pending request: its [`RequestPurpose`], and the
+//! conversation on whose behalf it was sent, which is called `conv` here. `on_answer` matches on
+//! the purpose after a success, and `route_failure` after a failure. Where one handler serves both,
+//! it takes an `Option<&Failure>`, and `None` means success.
+//!
+//! Terms:
+//! - A failure is *certain* if a server refused the request. After any other failure, such as a
+//!   timeout, the request may still have taken effect.
+//! - A *note* is a timeline entry that only this client has, such as the output of a command.
+//! - Some commands, such as `/msg bob`, must look up a conversation before they switch to it. What
+//!   the user types meanwhile is *typed ahead*, and is held in a [`TypeAhead`] until the response
+//!   arrives. If the user switches conversations first, the `TypeAhead` is discarded. So `None` in
+//!   its place means that the view must not switch.
 
 use chatty_protocol::client::{Answer, ClientRequest, Failure, Ticket};
 use chatty_protocol::features::TopicLine;
@@ -26,14 +37,248 @@ use crate::translation::translate;
 use crate::view::View;
 
 impl View {
-    /// Switches to a room that a form has created, unless the user has moved on since.
-    fn on_room_created(&mut self, NewRoom { name, origin }: NewRoom, answer: Answer) {
+    /// Handles the successful response to one of the view's requests.
+    pub(super) fn on_answer(&mut self, ticket: Ticket, answer: Answer) {
+        let Some((conv, purpose)) = self.session.take_request(ticket) else { return };
+        let typed_ahead = self.composer.take_ahead(ticket);
+
+        match (purpose, answer) {
+            // --- Requests that need no particular handling ---
+            (RequestPurpose::Done(text), _) => self.show_note(conv, EntryKind::Info, text),
+            (RequestPurpose::Quiet, _) => {}
+
+            // --- Conversations ---
+            // The server will send the account's conversations, and count their unread messages.
+            (RequestPurpose::Follow, _) => self.on_followed(Following::Yes),
+            (RequestPurpose::Open, Answer::Opened(opened)) => {
+                // A room that is opened by name has only a guessed ID until now.
+                self.correct_room_id(conv, ConversationId::Room(opened.room.id));
+                self.on_opened(&opened);
+            }
+            (RequestPurpose::Page(before), Answer::Page(page)) => self.on_page(conv, before, &page),
+            (RequestPurpose::Person(text), Answer::Who(found)) => {
+                match found.people.into_iter().next() {
+                    Some(person) => self.open_direct(&person, text, typed_ahead),
+                    None => self.composer.on_lookup_failed(
+                        text,
+                        typed_ahead,
+                        &mut self.conversations,
+                        &self.session,
+                    ),
+                }
+            }
+            (RequestPurpose::Group, Answer::Opened(opened)) => {
+                self.on_opened(&opened);
+                if let Some(typed_ahead) = typed_ahead {
+                    self.complete_lookup(ConversationId::Room(opened.room.id), typed_ahead);
+                }
+            }
+            (RequestPurpose::Created(name), _) => {
+                self.on_room_created_by_command(&name, typed_ahead)
+            }
+            (RequestPurpose::JoinWithKey(name, key), _) => {
+                // The request has only shown that the room exists. Now join it with its key.
+                if let Some(typed_ahead) = typed_ahead {
+                    self.join_with(&name, Some(key));
+                    self.complete_lookup(self.conversations.room_named(&name), typed_ahead);
+                }
+            }
+            (RequestPurpose::CreateRoom(room), answer) => {
+                self.on_room_created_by_form(room, answer)
+            }
+            // An invitation may lead to a room, or only to the cluster.
+            (RequestPurpose::Accept(_), Answer::Opened(opened)) => {
+                self.on_joined_by_invitation(&opened)
+            }
+            (RequestPurpose::Accept(secret), _) => {
+                let text = self.account.claim.on_accepted(secret);
+                self.show_note(conv, EntryKind::Info, text);
+            }
+            (RequestPurpose::Renamed(name), _) => {
+                self.conversations.on_room_renamed(conv, &name, &self.session)
+            }
+            (RequestPurpose::Leave, _) => self.on_left(conv),
+            (RequestPurpose::Organise(purpose), answer) => {
+                self.on_room_response(ticket, conv, purpose, Ok(&answer))
+            }
+            (RequestPurpose::Directory | RequestPurpose::FullDirectory, Answer::Rooms(list)) => {
+                self.account.on_directory(list.rooms);
+                self.account.mark_default_rooms(self.rooms.defaults());
+            }
+
+            // --- Messages ---
+            (RequestPurpose::Messages(purpose), answer) => {
+                self.on_message_response(ticket, conv, purpose, Ok(&answer));
+            }
+            (RequestPurpose::Attention(purpose), answer) => {
+                self.on_attention_response(ticket, conv, purpose, Ok(&answer));
+            }
+            (RequestPurpose::Pins, Answer::Page(page)) => self.messages.show_pins(
+                conv,
+                &page.lines,
+                &mut self.files.tickets,
+                &mut self.conversations,
+                &self.session,
+            ),
+            (RequestPurpose::Unread, answer) => self.on_unread_page(ticket, conv, Some(answer)),
+            (RequestPurpose::Quotation(message), answer) => {
+                self.quotations.on_read(message, Some(&answer), &self.session);
+                // The quoted message may have a file, which needs a download ticket.
+                self.files.tickets.check();
+            }
+
+            // --- Topics ---
+            (RequestPurpose::Topic, Answer::Topic(topic)) if topic.topic.is_empty() => {
+                let text = tr!("view-no-topic", "{name} has no topic", name = topic.room);
+                self.show_note(conv, EntryKind::Info, text);
+            }
+            (RequestPurpose::Topic, Answer::Topic(TopicIs { room: name, topic, .. })) => {
+                if let ConversationId::Room(room) = conv {
+                    // `/topic` shows the topic with its author. That takes a second request, for
+                    // the timeline entry that set the topic.
+                    let purpose = RequestPurpose::TopicLine { room: name, topic };
+                    self.session.request_feature(conv, purpose, &TopicLine { room });
+                }
+            }
+            (RequestPurpose::TopicLine { room, topic }, Answer::Page(page)) => {
+                let set_by = TopicLine::read(&page.lines, &topic);
+                let text = format::topic(&room, &topic, set_by, self.session.clock_ms());
+                self.show_note(conv, EntryKind::Info, text);
+            }
+            // The view made this request by itself, to learn who set the topic.
+            (RequestPurpose::TopicAuthor, Answer::Page(page)) => {
+                self.conversations.on_topic_event(conv, &page)
+            }
+
+            // --- Commands that show a list or a link ---
+            (RequestPurpose::Who, Answer::Who(list)) => {
+                self.show_room_members(conv, list.room, list.people)
+            }
+            (RequestPurpose::Rooms, Answer::Rooms(list)) => {
+                let text = tr!(
+                    "view-rooms",
+                    "Rooms (/join NAME to join one):\n{list}",
+                    list = format::rooms(&list.rooms)
+                );
+                self.show_note(conv, EntryKind::Info, text);
+            }
+            (RequestPurpose::Status, Answer::Status(status)) => {
+                self.show_note(conv, EntryKind::Info, format::servers(&status))
+            }
+            (RequestPurpose::Restricted, _) => {
+                // A restriction has changed. Load the room's list, for the next arm to show.
+                if let ConversationId::Room(room) = conv {
+                    restrictions::load(
+                        room,
+                        RequestPurpose::Restrictions,
+                        &self.conversations,
+                        &mut self.session,
+                    );
+                }
+            }
+            (RequestPurpose::Restrictions, _) => {
+                restrictions::show(conv, &self.account, &mut self.conversations, &self.session)
+            }
+            (RequestPurpose::Links, _) => {
+                self.account.show_links(conv, &mut self.conversations, &self.session)
+            }
+            (RequestPurpose::Invitations, _) => {
+                self.account.show_invitations(conv, &mut self.conversations, &self.session)
+            }
+            (RequestPurpose::ResetLink(nick), _) => {
+                self.account.show_reset_link(conv, &nick, &mut self.conversations, &self.session)
+            }
+            (RequestPurpose::ClusterUsers, _) => {
+                self.account.show_cluster_users(conv, &mut self.conversations, &self.session)
+            }
+
+            // --- Accounts and administration ---
+            (RequestPurpose::Nick, Answer::Named(named)) => {
+                let text = format::nick_changed(&named.nick, named.taken.as_deref());
+                self.show_note(conv, EntryKind::Info, text);
+            }
+            (RequestPurpose::Renewed(text), _) => {
+                // The account has a new password or name, which invalidates its older tokens.
+                self.account.on_renewed();
+                self.renew_download_tickets();
+                self.show_note(conv, EntryKind::Info, text);
+            }
+            (RequestPurpose::AccountRequest(refresh), _) => {
+                // The request may have set or changed the password.
+                self.renew_download_tickets();
+                self.account.on_done(refresh, &self.conversations, &mut self.session);
+            }
+            (RequestPurpose::AccountLookup(command), answer) => {
+                self.on_account_lookup(conv, command, answer)
+            }
+            (RequestPurpose::Ignore(switch), Answer::Who(found)) => {
+                for person in found.people {
+                    ignore(conv, &person, switch, &mut self.session);
+                }
+            }
+            (RequestPurpose::Ignored(ignored), Answer::Who(found)) => {
+                let person = found.people.into_iter().next();
+                on_ignored(conv, ignored, person, &mut self.conversations, &mut self.session);
+            }
+            (RequestPurpose::Suspend(reason), Answer::Who(found)) => {
+                if let Some(person) = found.people.into_iter().next() {
+                    suspend(conv, &person, reason, &mut self.session);
+                }
+            }
+            // The request succeeds only for the cluster's owner.
+            (RequestPurpose::Owner, _) => self.account.set_owner(true),
+            (RequestPurpose::AdminList, _) => {
+                self.account.on_list_response(ticket, &LoadResult::Done, &mut self.session)
+            }
+            (RequestPurpose::ClusterRooms { action, behind }, _) => self.account.on_cluster_rooms(
+                conv,
+                action,
+                behind,
+                &mut self.conversations,
+                &mut self.session,
+            ),
+
+            // --- Other features ---
+            (RequestPurpose::People(purpose), answer) => self.people.on_response(
+                ticket,
+                conv,
+                purpose,
+                Ok(&answer),
+                &mut self.conversations,
+                &self.session,
+            ),
+            (RequestPurpose::Plan(request), _) => self.on_plan_response(conv, request, None),
+            (RequestPurpose::Report(request), _) => {
+                self.reports.on_response(request, None, &mut self.session)
+            }
+            (RequestPurpose::Paging, _) => self.paging.on_response(None, &mut self.session),
+            (RequestPurpose::Push, _) => self.push.on_response(ticket, None),
+            (RequestPurpose::ChangeApp, _) => self.apps.on_changed(None, &mut self.session),
+            (RequestPurpose::ChangeUserGroup, _) => self.on_user_group_changed(None),
+
+            // Either nothing is left to do, or the response doesn't fit its request, which is a
+            // harmless server error.
+            _ => {}
+        }
+    }
+
+    /// Fetches the tickets for files and images again. Unlike a request's [`Ticket`], these permit
+    /// downloads, and they end with the login that they were issued to.
+    fn renew_download_tickets(&mut self) {
+        self.files.tickets.renew();
+        self.people.images.renew();
+    }
+
+    /// Switches to a room that the user has created with a form, unless they have since switched
+    /// conversations or changed their draft.
+    fn on_room_created_by_form(&mut self, NewRoom { name, origin }: NewRoom, answer: Answer) {
         self.account.on_done(Refresh::Nothing, &self.conversations, &mut self.session);
         if let Answer::Opened(opened) = &answer {
             self.on_opened(opened);
         }
 
-        // Whatever the user has started to type since must not end up in the new room.
+        // `origin` is the active conversation and its draft at the time of the request. Whatever
+        // the user has started to type since must not end up in the new room.
         let (active_before, draft_before) = origin;
         let has_moved_on = self.conversations.active_id() != active_before
             || self.composer.draft(&self.conversations) != draft_before;
@@ -49,322 +294,10 @@ impl View {
         }
     }
 
-    /// Handles the final response to a change of a message, such as an edit or a reaction.
-    fn on_change_response(
-        &mut self,
-        conv: ConversationId,
-        message: MessageRef,
-        change: Change,
-        failure: Option<&Failure>,
-    ) {
-        let identity = self.session.identity(conv, message);
-        let Some(failure) = failure else {
-            // No update follows if the message was already deleted.
-            if change == Change::Delete {
-                self.messages.on_deleted(
-                    identity,
-                    &mut self.navigation,
-                    &mut self.search,
-                    &mut self.conversations,
-                    &mut self.session,
-                );
-            }
-            return;
-        };
-
-        // The text of an edit to a deleted message is dropped, unless changes are queued. A queued edit may have been
-        // written long before the deletion.
-        let keeps_text =
-            self.session.changes.is_some() || !self.messages.deleted().contains(&identity);
-        match change {
-            Change::Edit(text) if keeps_text => self.return_failed_edit(conv, text, failure),
-            change => self.report_failure(change_failure_text(&change, failure)),
-        }
-    }
-
-    /// Gives the text of a failed edit back to the user: in an error note, and also in the draft if the edit was queued.
-    fn return_failed_edit(&mut self, conv: ConversationId, text: String, failure: &Failure) {
-        // A note ends with this run, but a draft doesn't.
-        if self.session.changes.is_some()
-            && let Some(conversation) = self.conversations.get_mut(&conv)
-            && conversation.composer_mode.is_none()
-        {
-            conversation.draft = join_drafts(std::mem::take(&mut conversation.draft), text.clone());
-            // Save the draft at once, because the edit has just left the stored queue.
-            self.keep();
-        }
-
-        let note = if failure.is_certain() {
-            tr!(
-                "view-edit-text-failed",
-                "Your edit was not saved ({failure}): {text}",
-                failure,
-                text
-            )
-        } else {
-            tr!(
-                "view-edit-text-unsure",
-                "Your edit may not have been saved ({failure}): {text}",
-                failure,
-                text
-            )
-        };
-        self.conversations.show_unsaved_text(note, &self.session);
-    }
-
-    /// Handles the success or failure of a request to read or change messages.
-    fn on_message_response(
-        &mut self,
-        ticket: Ticket,
-        conv: ConversationId,
-        purpose: MessageRequest,
-        response: Result<&Answer, &Failure>,
-    ) {
-        let page: Result<&Page, Option<&Failure>> = match response {
-            Ok(Answer::Page(page)) => Ok(page),
-            Ok(_) => Err(None),
-            Err(failure) => Err(Some(failure)),
-        };
-
-        match purpose {
-            MessageRequest::Change(message, change) => {
-                if !self.stays_queued(ticket, conv, response.err()) {
-                    self.on_change_response(conv, message, change, response.err());
-                }
-            }
-            MessageRequest::Refresh(messages) => self.messages.on_refreshed(
-                conv,
-                &messages,
-                page,
-                &mut self.files.tickets,
-                &mut self.conversations,
-                &self.session,
-            ),
-            MessageRequest::Replies(root, before) => self.on_replies(conv, root, before, page),
-            MessageRequest::Jump => {
-                if let Some(conv) = self.navigation.on_jump_target(
-                    ticket,
-                    page,
-                    &self.messages,
-                    &mut self.conversations,
-                    &self.session,
-                ) {
-                    self.go_to(conv);
-                }
-            }
-            MessageRequest::Newer(after) => self.on_newer_page(conv, after, page),
-            MessageRequest::Search => self.search.on_done(ticket, response.err()),
-            MessageRequest::FileTickets => self.files.tickets.on_response(),
-            MessageRequest::CheckUpload(size) => {
-                self.files.uploads.on_checked(size, response.err())
-            }
-        }
-    }
-
-    /// Handles the successful response to one of the view's requests.
-    pub(super) fn on_answer(&mut self, ticket: Ticket, answer: Answer) {
-        let Some((conv, purpose)) = self.session.take_request(ticket) else { return };
-
-        // This is the input that the user has typed ahead while waiting for the response. It is `None` if they have
-        // switched conversations since, in which case they stay there.
-        let ahead = self.composer.take_ahead(ticket);
-
-        match (purpose, answer) {
-            (RequestPurpose::Done(text), _) => self.show_note(conv, EntryKind::Info, text),
-            (RequestPurpose::Renewed(text), _) => {
-                self.account.on_renewed();
-                self.files.tickets.renew();
-                self.people.images.renew();
-                self.show_note(conv, EntryKind::Info, text);
-            }
-            (RequestPurpose::Follow, _) => self.on_followed(Following::Yes),
-            (RequestPurpose::Nick, Answer::Named(named)) => {
-                let text = format::nick_changed(&named.nick, named.taken.as_deref());
-                self.show_note(conv, EntryKind::Info, text);
-            }
-            (RequestPurpose::Open, Answer::Opened(opened)) => {
-                self.correct_room_id(conv, ConversationId::Room(opened.room.id));
-                self.on_opened(&opened);
-            }
-            (RequestPurpose::Created(name), _) => self.open_created_room(&name, ahead),
-            (RequestPurpose::JoinWithKey(name, key), _) => {
-                if let Some(ahead) = ahead {
-                    self.join_with(&name, Some(key));
-                    self.complete_lookup(self.conversations.room_named(&name), ahead);
-                }
-            }
-            (RequestPurpose::Restricted, _) => {
-                if let ConversationId::Room(room) = conv {
-                    restrictions::load(
-                        room,
-                        RequestPurpose::Restrictions,
-                        &self.conversations,
-                        &mut self.session,
-                    );
-                }
-            }
-            (RequestPurpose::Restrictions, _) => {
-                restrictions::show(conv, &self.account, &mut self.conversations, &self.session)
-            }
-            (RequestPurpose::CreateRoom(room), answer) => self.on_room_created(room, answer),
-            (RequestPurpose::Directory | RequestPurpose::FullDirectory, Answer::Rooms(list)) => {
-                self.account.on_directory(list.rooms);
-                self.account.mark_default_rooms(self.rooms.defaults());
-            }
-            (RequestPurpose::ChangeApp, _) => self.apps.on_changed(None, &mut self.session),
-            (RequestPurpose::Plan(request), _) => self.on_plan_response(conv, request, None),
-            (RequestPurpose::Report(request), _) => {
-                self.reports.on_response(request, None, &mut self.session)
-            }
-            (RequestPurpose::Unread, answer) => self.on_unread_page(ticket, conv, Some(answer)),
-            (RequestPurpose::Quotation(message), answer) => {
-                self.quotations.on_read(message, Some(&answer), &self.session);
-                self.files.tickets.check();
-            }
-            (RequestPurpose::Paging, _) => self.paging.on_response(None, &mut self.session),
-            (RequestPurpose::ChangeUserGroup, _) => self.on_user_group_changed(None),
-            (RequestPurpose::Quiet, _) => {}
-            (RequestPurpose::Organise(purpose), answer) => {
-                self.on_room_response(ticket, conv, purpose, Ok(&answer))
-            }
-            (RequestPurpose::Renamed(name), _) => {
-                self.conversations.on_room_renamed(conv, &name, &self.session)
-            }
-            (RequestPurpose::Page(before), Answer::Page(page)) => self.on_page(conv, before, &page),
-            (RequestPurpose::Person(text), Answer::Who(found)) => {
-                match found.people.into_iter().next() {
-                    Some(person) => self.open_direct(&person, text, ahead),
-                    None => self.composer.on_lookup_failed(
-                        text,
-                        ahead,
-                        &mut self.conversations,
-                        &self.session,
-                    ),
-                }
-            }
-            (RequestPurpose::Ignore(switch), Answer::Who(found)) => {
-                for person in found.people {
-                    ignore(conv, &person, switch, &mut self.session);
-                }
-            }
-            (RequestPurpose::Ignored(ignored), Answer::Who(found)) => {
-                let person = found.people.into_iter().next();
-                on_ignored(conv, ignored, person, &mut self.conversations, &mut self.session);
-            }
-            (RequestPurpose::Accept(_), Answer::Opened(opened)) => {
-                self.on_joined_by_invitation(&opened)
-            }
-            (RequestPurpose::Accept(secret), _) => {
-                let text = self.account.claim.on_accepted(secret);
-                self.show_note(conv, EntryKind::Info, text);
-            }
-            (RequestPurpose::Suspend(reason), Answer::Who(found)) => {
-                if let Some(person) = found.people.into_iter().next() {
-                    suspend(conv, &person, reason, &mut self.session);
-                }
-            }
-            (RequestPurpose::AccountLookup(command), answer) => {
-                self.on_account_lookup(conv, command, answer)
-            }
-            (RequestPurpose::People(purpose), answer) => self.people.on_response(
-                ticket,
-                conv,
-                purpose,
-                Ok(&answer),
-                &mut self.conversations,
-                &self.session,
-            ),
-            (RequestPurpose::ClusterRooms { action, behind }, _) => self.account.on_cluster_rooms(
-                conv,
-                action,
-                behind,
-                &mut self.conversations,
-                &mut self.session,
-            ),
-            (RequestPurpose::Leave, _) => self.on_left(conv),
-            (RequestPurpose::Who, Answer::Who(list)) => {
-                self.show_room_members(conv, list.room, list.people)
-            }
-            (RequestPurpose::Rooms, Answer::Rooms(list)) => {
-                let text = tr!(
-                    "view-rooms",
-                    "Rooms (/join NAME to join one):\n{list}",
-                    list = format::rooms(&list.rooms)
-                );
-                self.show_note(conv, EntryKind::Info, text);
-            }
-            (RequestPurpose::Topic, Answer::Topic(topic)) if topic.topic.is_empty() => {
-                let text = tr!("view-no-topic", "{name} has no topic", name = topic.room);
-                self.show_note(conv, EntryKind::Info, text);
-            }
-            (RequestPurpose::Topic, Answer::Topic(TopicIs { room: name, topic, .. })) => {
-                // The topic is shown with its author, which takes a second request.
-                if let ConversationId::Room(room) = conv {
-                    let purpose = RequestPurpose::TopicLine { room: name, topic };
-                    self.session.request_feature(conv, purpose, &TopicLine { room });
-                }
-            }
-            (RequestPurpose::TopicAuthor, Answer::Page(page)) => {
-                self.conversations.on_topic_event(conv, &page)
-            }
-            (RequestPurpose::TopicLine { room, topic }, Answer::Page(page)) => {
-                let set_by = TopicLine::read(&page.lines, &topic);
-                let text = format::topic(&room, &topic, set_by, self.session.clock_ms());
-                self.show_note(conv, EntryKind::Info, text);
-            }
-            (RequestPurpose::Status, Answer::Status(status)) => {
-                self.show_note(conv, EntryKind::Info, format::servers(&status))
-            }
-            (RequestPurpose::Group, Answer::Opened(opened)) => {
-                self.on_opened(&opened);
-                if let Some(ahead) = ahead {
-                    self.complete_lookup(ConversationId::Room(opened.room.id), ahead);
-                }
-            }
-            (RequestPurpose::Links, _) => {
-                self.account.show_links(conv, &mut self.conversations, &self.session)
-            }
-            (RequestPurpose::Invitations, _) => {
-                self.account.show_invitations(conv, &mut self.conversations, &self.session)
-            }
-            (RequestPurpose::ResetLink(nick), _) => {
-                self.account.show_reset_link(conv, &nick, &mut self.conversations, &self.session)
-            }
-            (RequestPurpose::ClusterUsers, _) => {
-                self.account.show_cluster_users(conv, &mut self.conversations, &self.session)
-            }
-            (RequestPurpose::AccountRequest(refresh), _) => {
-                // The request may have set or changed the password.
-                self.files.tickets.renew();
-                self.people.images.renew();
-                self.account.on_done(refresh, &self.conversations, &mut self.session);
-            }
-            (RequestPurpose::Owner, _) => self.account.set_owner(true),
-            (RequestPurpose::AdminList, _) => {
-                self.account.on_list_response(ticket, &LoadResult::Done, &mut self.session)
-            }
-            (RequestPurpose::Push, _) => self.push.on_response(ticket, None),
-            (RequestPurpose::Pins, Answer::Page(page)) => self.messages.show_pins(
-                conv,
-                &page.lines,
-                &mut self.files.tickets,
-                &mut self.conversations,
-                &self.session,
-            ),
-            (RequestPurpose::Messages(purpose), answer) => {
-                self.on_message_response(ticket, conv, purpose, Ok(&answer));
-            }
-            (RequestPurpose::Attention(purpose), answer) => {
-                self.on_attention_response(ticket, conv, purpose, Ok(&answer));
-            }
-            // Either nothing is left to do, or the response doesn't fit its request, which is a harmless server error.
-            _ => {}
-        }
-    }
-
-    /// Opens a room that a command has created, unless the user has switched conversations since.
-    fn open_created_room(&mut self, name: &str, ahead: Option<TypeAhead>) {
-        let Some(ahead) = ahead else {
+    /// Opens a room that the user has created with a command, unless they have switched
+    /// conversations since.
+    fn on_room_created_by_command(&mut self, name: &str, typed_ahead: Option<TypeAhead>) {
+        let Some(typed_ahead) = typed_ahead else {
             let text = tr!(
                 "view-room-created-unopened",
                 "Room created. Use /join {name} to open it.",
@@ -375,7 +308,7 @@ impl View {
         };
 
         self.join(name);
-        self.complete_lookup(self.conversations.room_named(name), ahead);
+        self.complete_lookup(self.conversations.room_named(name), typed_ahead);
     }
 
     /// Handles the room that an accepted invitation has opened.
@@ -404,13 +337,15 @@ impl View {
         self.account.on_lookup(conv, command, answer, &mut self.conversations, &mut self.session);
     }
 
-    /// Shows the members of the room with this name, which need not be the conversation `conv`.
+    /// Shows the members of the room called `name`, as a note in `conv`. The two need not be the
+    /// same room.
     fn show_room_members(
         &mut self,
         conv: ConversationId,
         mut name: String,
         people: Vec<Participant>,
     ) {
+        // A group conversation has a generated name, so show its title instead.
         if self.conversations.get(&conv).is_some_and(|current| current.name == name) {
             self.rooms.apply_title(conv, &mut name, &self.session);
         }
@@ -424,9 +359,132 @@ impl View {
         self.show_note(conv, EntryKind::Info, text);
     }
 
+    /// Handles the success or failure of a request to read or change messages.
+    fn on_message_response(
+        &mut self,
+        ticket: Ticket,
+        conv: ConversationId,
+        purpose: MessageRequest,
+        response: Result<&Answer, &Failure>,
+    ) {
+        // Most of these requests expect a page. `Err(None)` means that another response arrived.
+        let page: Result<&Page, Option<&Failure>> = match response {
+            Ok(Answer::Page(page)) => Ok(page),
+            Ok(_) => Err(None),
+            Err(failure) => Err(Some(failure)),
+        };
+
+        match purpose {
+            MessageRequest::Change(message, change) => {
+                // A front end that works offline queues its changes, and may send this one again.
+                let will_retry = self.stays_queued(ticket, conv, response.err());
+                if !will_retry {
+                    self.on_change_response(conv, message, change, response.err());
+                }
+            }
+            MessageRequest::Refresh(messages) => self.messages.on_refreshed(
+                conv,
+                &messages,
+                page,
+                &mut self.files.tickets,
+                &mut self.conversations,
+                &self.session,
+            ),
+            MessageRequest::Replies(root, before) => self.on_replies(conv, root, before, page),
+            MessageRequest::Jump => {
+                let destination = self.navigation.on_jump_target(
+                    ticket,
+                    page,
+                    &self.messages,
+                    &mut self.conversations,
+                    &self.session,
+                );
+                if let Some(destination) = destination {
+                    self.go_to(destination);
+                }
+            }
+            MessageRequest::Newer(after) => self.on_newer_page(conv, after, page),
+            MessageRequest::Search => self.search.on_done(ticket, response.err()),
+            MessageRequest::FileTickets => self.files.tickets.on_response(),
+            MessageRequest::CheckUpload(size) => {
+                self.files.uploads.on_checked(size, response.err())
+            }
+        }
+    }
+
+    /// Handles the final response to a change of a message, such as an edit or a reaction.
+    /// `failure` is `None` if the change succeeded.
+    fn on_change_response(
+        &mut self,
+        conv: ConversationId,
+        message: MessageRef,
+        change: Change,
+        failure: Option<&Failure>,
+    ) {
+        let identity = self.session.identity(conv, message);
+        let Some(failure) = failure else {
+            // A change normally reaches the timeline as an update from the server. But none follows
+            // if the message was already deleted, so apply a deletion here.
+            if change == Change::Delete {
+                self.messages.on_deleted(
+                    identity,
+                    &mut self.navigation,
+                    &mut self.search,
+                    &mut self.conversations,
+                    &mut self.session,
+                );
+            }
+            return;
+        };
+
+        // The user gets the text of a failed edit back, unless the message has been deleted. A
+        // queued edit may have been written long before the deletion, so its text is always given
+        // back.
+        let queues_changes = self.session.changes.is_some();
+        let returns_text = queues_changes || !self.messages.deleted().contains(&identity);
+        match change {
+            Change::Edit(text) if returns_text => self.return_failed_edit(conv, text, failure),
+            change => self.report_failure(change_failure_text(&change, failure)),
+        }
+    }
+
+    /// Gives the text of a failed edit back to the user: in an error note, and also in the draft if
+    /// the edit was queued.
+    fn return_failed_edit(&mut self, conv: ConversationId, text: String, failure: &Failure) {
+        // A note is lost when the program ends, but a draft is saved.
+        let queues_changes = self.session.changes.is_some();
+        if queues_changes
+            && let Some(conversation) = self.conversations.get_mut(&conv)
+            && conversation.composer_mode.is_none()
+        {
+            conversation.draft = join_drafts(std::mem::take(&mut conversation.draft), text.clone());
+            // Save the draft at once, because the edit has just left the stored queue.
+            self.keep();
+        }
+
+        let note = if failure.is_certain() {
+            tr!(
+                "view-edit-text-failed",
+                "Your edit was not saved ({failure}): {text}",
+                failure,
+                text
+            )
+        } else {
+            tr!(
+                "view-edit-text-unsure",
+                "Your edit may not have been saved ({failure}): {text}",
+                failure,
+                text
+            )
+        };
+        self.conversations.show_unsaved_text(note, &self.session);
+    }
+
     /// Handles the failure of an outgoing message, or of one of the view's requests.
     pub(super) fn on_failed(&mut self, ticket: Ticket, failure: &Failure) {
-        if let Some(conv) = self.conversations.outbox.fail(ticket, failure) {
+        // The outbox returns a conversation only if the ticket is that of an outgoing message.
+        let conv_of_message = self.conversations.outbox.fail(ticket, failure);
+        if let Some(conv) = conv_of_message {
             self.revert_stored(conv, ticket);
             self.conversations.on_send_failed(
                 conv,
@@ -444,13 +502,14 @@ impl View {
         // Any text that was waiting for the response can't be sent now.
         let unsent =
             if let RequestPurpose::Person(text) = &mut purpose { text.take() } else { None };
-        let ahead = self.composer.take_ahead(ticket);
-        self.composer.on_lookup_failed(unsent, ahead, &mut self.conversations, &self.session);
+        let typed_ahead = self.composer.take_ahead(ticket);
+        self.composer.on_lookup_failed(unsent, typed_ahead, &mut self.conversations, &self.session);
 
         self.route_failure(ticket, conv, purpose, failure);
     }
 
-    /// Passes a request's failure to the part that sent the request. By default, it is shown as an error.
+    /// Passes a request's failure to the part that sent the request. By default, the failure is
+    /// shown as an error.
     fn route_failure(
         &mut self,
         ticket: Ticket,
@@ -465,13 +524,31 @@ impl View {
             None
         };
 
-        // First-release servers give this answer whenever something does not exist.
+        // Whether the server may be too old for the request. Servers of the first release answer
+        // `Unknown` whenever something does not exist, be it a request type, a room or a user.
         let is_too_old = matches!(reason, Some(ErrorReason::Unknown | ErrorReason::UnknownRequest));
 
         match purpose {
+            // --- Requests that need no particular handling ---
+            RequestPurpose::Quiet => self.show_note(conv, EntryKind::Error, translate(failure)),
+            RequestPurpose::Background => {}
+            // These requests are sent only for their effect, such as watching the member list or
+            // marking a room as read. An old server lacks some, and `NotIn` means that the room is
+            // already closed.
+            RequestPurpose::Nothing if is_too_old || reason == Some(ErrorReason::NotIn) => {}
+
+            // --- Conversations ---
+            // An old server doesn't count unread messages, so this session must count them.
             RequestPurpose::Follow if is_too_old => self.on_followed(Following::No),
             RequestPurpose::Follow => self.retry_follow(ticket, failure),
             RequestPurpose::Open => self.on_open_failed(conv, failure),
+            // The user is joining a room. If it did not exist, their join creates it.
+            RequestPurpose::RoomExists => {
+                if let Some(conversation) = self.conversations.get_mut(&conv) {
+                    conversation.is_newly_created =
+                        matches!(reason, Some(ErrorReason::Unknown | ErrorReason::NoSuchRoom));
+                }
+            }
             RequestPurpose::Page(before) => self.conversations.on_page_failed(
                 conv,
                 before,
@@ -479,41 +556,6 @@ impl View {
                 &mut self.reading,
                 &mut self.session,
             ),
-            RequestPurpose::Ignored(ignored)
-                if is_too_old || reason == Some(ErrorReason::NoSuchPerson) =>
-            {
-                on_ignored(conv, ignored, None, &mut self.conversations, &mut self.session)
-            }
-            RequestPurpose::RoomExists => {
-                if let Some(conversation) = self.conversations.get_mut(&conv) {
-                    conversation.is_newly_created =
-                        matches!(reason, Some(ErrorReason::Unknown | ErrorReason::NoSuchRoom));
-                }
-            }
-            RequestPurpose::AccountRequest(_) => self.account.on_failed(failure),
-            RequestPurpose::Owner => self.account.set_owner(false),
-            RequestPurpose::AdminList => {
-                let text = translate(failure);
-                let result = if is_too_old {
-                    LoadResult::Unsupported(text)
-                } else {
-                    LoadResult::Failed(text)
-                };
-                self.account.on_list_response(ticket, &result, &mut self.session);
-            }
-            RequestPurpose::CreateRoom(room) => {
-                self.account.on_room_refused(&room, reason, failure)
-            }
-            RequestPurpose::Organise(purpose) => {
-                self.on_room_response(ticket, conv, purpose, Err(failure))
-            }
-            // Older servers refuse to list archived rooms, so ask again without them.
-            RequestPurpose::FullDirectory if is_too_old => {
-                self.session.request(conv, RequestPurpose::Directory, ClientRequest::Rooms)
-            }
-            RequestPurpose::Directory | RequestPurpose::FullDirectory => {
-                self.account.on_directory_failed(failure)
-            }
             RequestPurpose::JoinWithKey(name, key)
                 if is_too_old || reason == Some(ErrorReason::NoSuchRoom) =>
             {
@@ -525,26 +567,77 @@ impl View {
                 );
                 self.show_note(conv, EntryKind::Error, text);
             }
-            RequestPurpose::Restrictions if is_too_old => {}
-            RequestPurpose::Background => {}
-            RequestPurpose::Interaction(id) => {
-                self.changed = true;
-                self.apps.on_refused(id, failure, &mut self.conversations, &self.session);
+            RequestPurpose::CreateRoom(room) => {
+                self.account.on_room_refused(&room, reason, failure)
             }
-            RequestPurpose::ChangeApp => self.apps.on_changed(Some(failure), &mut self.session),
-            RequestPurpose::Plan(request) => self.on_plan_response(conv, request, Some(failure)),
-            RequestPurpose::Report(request) => {
-                self.reports.on_response(request, Some(failure), &mut self.session)
+            RequestPurpose::Leave if reason == Some(ErrorReason::NotIn) => self.on_left(conv),
+            // The room that the user tried to leave may not be the active one.
+            RequestPurpose::Leave => self.show_in_active(EntryKind::Error, translate(failure)),
+            RequestPurpose::Organise(purpose) => {
+                self.on_room_response(ticket, conv, purpose, Err(failure))
+            }
+            // Older servers refuse to list archived rooms, so ask again without them.
+            RequestPurpose::FullDirectory if is_too_old => {
+                self.session.request(conv, RequestPurpose::Directory, ClientRequest::Rooms)
+            }
+            RequestPurpose::Directory | RequestPurpose::FullDirectory => {
+                self.account.on_directory_failed(failure)
+            }
+
+            // --- Messages ---
+            RequestPurpose::Messages(purpose) => {
+                self.on_message_response(ticket, conv, purpose, Err(failure))
+            }
+            RequestPurpose::Attention(purpose) => {
+                self.on_attention_response(ticket, conv, purpose, Err(failure))
             }
             RequestPurpose::Unread => self.on_unread_page(ticket, conv, None),
+            // Only a lasting failure marks the quoted message as unavailable.
             RequestPurpose::Quotation(_) if is_temporary(failure) => {}
             RequestPurpose::Quotation(message) => {
                 self.quotations.on_read(message, None, &self.session)
             }
-            RequestPurpose::Paging => self.paging.on_response(Some(failure), &mut self.session),
-            RequestPurpose::ChangeUserGroup => self.on_user_group_changed(Some(failure)),
-            RequestPurpose::Quiet => self.show_note(conv, EntryKind::Error, translate(failure)),
-            RequestPurpose::Call(attempt) => self.calls.on_refused(attempt, failure),
+
+            // --- Topics ---
+            // The topic itself is known, so show it without its author.
+            RequestPurpose::TopicLine { room, topic } => {
+                // The last argument is the current time, which only matters with an author.
+                self.show_note(conv, EntryKind::Info, format::topic(&room, &topic, None, 0))
+            }
+            RequestPurpose::TopicAuthor if *failure == Failure::TimedOut => {
+                request_topic_event(conv, &mut self.session)
+            }
+            RequestPurpose::TopicAuthor => {}
+
+            // --- Commands that show a list or a link ---
+            RequestPurpose::Restrictions if is_too_old => {}
+
+            // --- Accounts and administration ---
+            RequestPurpose::AccountRequest(_) => self.account.on_failed(failure),
+            // One ignored user can't be found, so go on with the rest of the list.
+            RequestPurpose::Ignored(ignored)
+                if is_too_old || reason == Some(ErrorReason::NoSuchPerson) =>
+            {
+                on_ignored(conv, ignored, None, &mut self.conversations, &mut self.session)
+            }
+            RequestPurpose::Owner => self.account.set_owner(false),
+            RequestPurpose::AdminList => {
+                let text = translate(failure);
+                let result = if is_too_old {
+                    LoadResult::Unsupported(text)
+                } else {
+                    LoadResult::Failed(text)
+                };
+                self.account.on_list_response(ticket, &result, &mut self.session);
+            }
+            // Only the cluster's owner can delete a room that is not in their list.
+            RequestPurpose::ClusterRooms { action: ClusterRoomAction::Delete(_), .. }
+                if is_too_old || reason == Some(ErrorReason::Forbidden) =>
+            {
+                self.show_note(conv, EntryKind::Error, unlisted())
+            }
+
+            // --- Other features ---
             RequestPurpose::People(purpose) => self.people.on_response(
                 ticket,
                 conv,
@@ -553,38 +646,28 @@ impl View {
                 &mut self.conversations,
                 &self.session,
             ),
+            RequestPurpose::Plan(request) => self.on_plan_response(conv, request, Some(failure)),
+            RequestPurpose::Report(request) => {
+                self.reports.on_response(request, Some(failure), &mut self.session)
+            }
+            RequestPurpose::Paging => self.paging.on_response(Some(failure), &mut self.session),
             RequestPurpose::Push => self.push.on_response(ticket, Some(failure)),
-            RequestPurpose::Messages(purpose) => {
-                self.on_message_response(ticket, conv, purpose, Err(failure))
+            RequestPurpose::Call(attempt) => self.calls.on_refused(attempt, failure),
+            RequestPurpose::Interaction(id) => {
+                self.changed = true;
+                self.apps.on_refused(id, failure, &mut self.conversations, &self.session);
             }
-            RequestPurpose::Attention(purpose) => {
-                self.on_attention_response(ticket, conv, purpose, Err(failure))
-            }
-            RequestPurpose::TopicAuthor if *failure == Failure::TimedOut => {
-                request_topic_event(conv, &mut self.session)
-            }
-            RequestPurpose::TopicAuthor => {}
-            // The topic itself is known, so show it without its author.
-            RequestPurpose::TopicLine { room, topic } => {
-                self.show_note(conv, EntryKind::Info, format::topic(&room, &topic, None, 0))
-            }
-            // Only the cluster's owner can delete a room that is not in their list.
-            RequestPurpose::ClusterRooms { action: ClusterRoomAction::Delete(_), .. }
-                if is_too_old || reason == Some(ErrorReason::Forbidden) =>
-            {
-                self.show_note(conv, EntryKind::Error, unlisted())
-            }
-            RequestPurpose::Leave if reason == Some(ErrorReason::NotIn) => self.on_left(conv),
-            // The conversation may not be the active one.
-            RequestPurpose::Leave => self.show_in_active(EntryKind::Error, translate(failure)),
-            // Older servers do not support member lists, away status or room read markers. Or the
-            // room is already closed.
-            RequestPurpose::Nothing if is_too_old || reason == Some(ErrorReason::NotIn) => {}
+            RequestPurpose::ChangeApp => self.apps.on_changed(Some(failure), &mut self.session),
+            RequestPurpose::ChangeUserGroup => self.on_user_group_changed(Some(failure)),
+
+            // Any other failure is shown as an error.
             _ => self.show_failure_and_reopen(conv, failure),
         }
     }
 
-    /// Asks a slow server again for the account's conversations. A new server is asked in any case.
+    /// Asks again for the account's conversations, if the current server was too slow to answer the
+    /// latest such request. Without a server this does nothing, because the next server is asked in
+    /// any case.
     fn retry_follow(&mut self, ticket: Ticket, failure: &Failure) {
         let is_latest = ticket == self.follower.latest_request();
         if is_latest && !failure.is_certain() && self.session.client().server().is_some() {
@@ -593,7 +676,8 @@ impl View {
         }
     }
 
-    /// Handles a room that didn't open. A refusal is final, but after any other failure the room can be opened again.
+    /// Handles a room that didn't open. A refusal is final, but after any other failure the room
+    /// can be opened again.
     fn on_open_failed(&mut self, conv: ConversationId, failure: &Failure) {
         let reason = translate(failure);
         if let Some(conversation) = self.conversations.get_mut(&conv) {
@@ -603,7 +687,7 @@ impl View {
                 _ => ConversationStatus::Listed,
             };
 
-            // The room opens at the next connection, so no error is shown.
+            // A room in the account's list opens at the next connection, so no error is shown.
             if self.session.is_offline() && conversation.listed_at.is_some() {
                 return;
             }
@@ -611,8 +695,8 @@ impl View {
         self.show_failure_and_reopen(conv, failure);
     }
 
-    /// Shows a failure in its conversation, or in the active one if that is gone. Unless the failure is a refusal, the
-    /// conversation is then opened again if necessary.
+    /// Shows a failure in its conversation, or in the active one if that is gone. Unless the
+    /// failure is certain, it then tries again to open the conversation, if that is still needed.
     fn show_failure_and_reopen(&mut self, conv: ConversationId, failure: &Failure) {
         let text = translate(failure);
         if self.conversations.contains_key(&conv) {
@@ -626,30 +710,34 @@ impl View {
         }
     }
 
-    /// Lists the conversation with a user who was looked up, and sends any pending text there. It becomes active unless
-    /// the user has switched conversations since.
+    /// Adds the conversation with a user who was looked up to the list, and sends `text` there, as
+    /// in `/msg bob hello`. The conversation becomes active, unless the user has switched
+    /// conversations since.
     fn open_direct(
         &mut self,
         person: &Participant,
         text: Option<String>,
-        ahead: Option<TypeAhead>,
+        typed_ahead: Option<TypeAhead>,
     ) {
         let conv = ConversationId::Person(person.account);
         self.conversations.get_or_insert(conv, &person.nick).name.clone_from(&person.nick);
-        if let Some(text) = text
-            && !self.send_message(conv, &text)
-            && let Some(conversation) = self.conversations.get_mut(&conv)
-        {
-            conversation.draft = join_drafts(std::mem::take(&mut conversation.draft), text);
+
+        if let Some(text) = text {
+            // A text that can't be sent is added to the draft.
+            let is_accepted = self.send_message(conv, &text);
+            if !is_accepted && let Some(conversation) = self.conversations.get_mut(&conv) {
+                conversation.draft = join_drafts(std::mem::take(&mut conversation.draft), text);
+            }
         }
 
-        if let Some(ahead) = ahead {
-            self.complete_lookup(conv, ahead);
+        if let Some(typed_ahead) = typed_ahead {
+            self.complete_lookup(conv, typed_ahead);
         }
     }
 }
 
-/// The error for a failed change. Unless the failure is certain, the change may still have taken effect.
+/// The error for a failed change. Unless the failure is certain, the change may still have taken
+/// effect.
 fn change_failure_text(change: &Change, failure: &Failure) -> String {
     let is_certain = failure.is_certain();
     match change {

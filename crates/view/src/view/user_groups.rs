@@ -1,5 +1,8 @@
 //! User groups: named sets of users who can all be mentioned with one `@name`. This module lists
 //! and changes them, and completes their names in the composer.
+//!
+//! The server sends the groups' names unasked. Their members and *editors*, who may change the
+//! members, are loaded only for the form that manages the groups, and again after each change.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::members::user_groups::{
@@ -7,6 +10,7 @@ use chatty_protocol::features::members::user_groups::{
 };
 use chatty_protocol::features::user_ref::UserRef;
 use chatty_protocol::features::{Feature, FeatureUpdate, Query as _};
+use chatty_protocol::id::AccountId;
 use chatty_protocol::session::RawUpdate;
 
 use super::View;
@@ -16,11 +20,12 @@ use crate::session::NO_CONVERSATION;
 use crate::translation::translate;
 
 impl View {
-    /// Handles an update if it is about groups, and returns whether it was.
+    /// Stores an update that has the groups' names or the full list of groups. Returns `false` for
+    /// any other update.
     pub(super) fn on_user_group_update(&mut self, update: &RawUpdate) -> bool {
         let me = self.session.me();
-        let users = |all: Vec<(_, String)>| {
-            all.iter().map(|(user, nick)| Author::new(*user, nick, *user == me)).collect()
+        let to_authors = |users: Vec<(AccountId, String)>| -> Vec<Author> {
+            users.iter().map(|(user, nick)| Author::new(*user, nick, *user == me)).collect()
         };
 
         if let Some(names) = UserGroupNames::read(update) {
@@ -28,8 +33,8 @@ impl View {
         } else if let Some(list) = ListUserGroups::response_in(update) {
             let groups = list.groups.into_iter().map(|group| UserGroupSummary {
                 name: group.name,
-                members: users(group.members),
-                editors: users(group.editors),
+                members: to_authors(group.members),
+                editors: to_authors(group.editors),
             });
             self.user_groups.groups = Some(groups.collect());
         } else {
@@ -38,26 +43,29 @@ impl View {
         true
     }
 
+    /// Executes an action from the form that manages the groups.
     pub(super) fn act_on_user_groups(&mut self, action: UserGroupAction) {
-        let users = |nicks: Vec<String>| nicks.into_iter().map(UserRef::Nick).collect();
         match action {
             UserGroupAction::Load => self.load_user_groups(RequestStatus::default()),
-            UserGroupAction::Set(name, members, editors) => {
-                self.change_user_group(&SetUserGroup::new(
-                    name.trim().trim_start_matches('@').into(),
-                    Some(users(members)),
-                    editors.map(users),
-                ));
+            UserGroupAction::Set(typed_name, members, editors) => {
+                let name = typed_name.trim().trim_start_matches('@').to_owned();
+
+                // In the request, `None` leaves a list as it is.
+                let members = Some(user_refs(members));
+                let editors = editors.map(user_refs);
+                self.change_user_group(&SetUserGroup::new(name, members, editors));
             }
             UserGroupAction::Remove(name) => self.change_user_group(&RemoveUserGroup::new(name)),
         }
     }
 
+    /// Sends a request that creates, changes or removes a group.
     fn change_user_group(&mut self, request: &impl Feature) {
         self.user_groups.status = RequestStatus::Pending;
         self.session.request_feature(NO_CONVERSATION, RequestPurpose::ChangeUserGroup, request);
     }
 
+    /// Handles the response to a change. `failure` is `None` if the change succeeded.
     pub(super) fn on_user_group_changed(&mut self, failure: Option<&Failure>) {
         let status = match failure {
             None => RequestStatus::Done,
@@ -66,6 +74,8 @@ impl View {
         self.load_user_groups(status);
     }
 
+    /// Sets the status that the form shows for the latest change, and requests the full list of
+    /// groups.
     fn load_user_groups(&mut self, status: RequestStatus) {
         self.user_groups.status = status;
         self.session.load(&ListUserGroups::default());
@@ -73,16 +83,20 @@ impl View {
 
     /// The group mentions that complete the last word of `before`, the text before the cursor.
     pub(super) fn complete_user_group(&self, before: &str) -> impl Iterator<Item = String> {
-        let typed = before
-            .rsplit(char::is_whitespace)
-            .next()
-            .and_then(|word| word.strip_prefix('@'))
-            .map(str::to_lowercase);
-        let names = self.user_groups.names.iter().map(|(name, _)| name);
+        // `None` unless the word starts with `@`. Nothing matches then.
+        let last_word = before.rsplit(char::is_whitespace).next();
+        let prefix = last_word.and_then(|word| word.strip_prefix('@')).map(str::to_lowercase);
+
+        let names = self.user_groups.names.iter().map(|(name, _member_count)| name);
         names
             .filter(move |name| {
-                typed.as_ref().is_some_and(|typed| name.to_lowercase().starts_with(typed))
+                prefix.as_ref().is_some_and(|prefix| name.to_lowercase().starts_with(prefix))
             })
             .map(|name| format!("@{name}"))
     }
+}
+
+/// Refers to users by their nicknames, for a request.
+fn user_refs(nicks: Vec<String>) -> Vec<UserRef> {
+    nicks.into_iter().map(UserRef::Nick).collect()
 }
