@@ -1,8 +1,16 @@
 //! Handles the user submitting the draft: asks for confirmation if that is needed, and then sends
 //! it as a message, an edit or a reply, or executes it as a command.
 //!
-//! Input that is typed during a login, or while a conversation is being looked up, waits, and is
-//! submitted from here afterwards.
+//! The composer's *mode* says whether the draft is an edit or a reply. An open thread has a second
+//! composer with a draft of its own, which `act_in_thread` passes through the same code.
+//!
+//! During a login, or while a command such as `/msg bob` looks up its conversation, it is not yet
+//! known who would send the input or where it would go. `Composer::awaits` is then `Some`, and the
+//! input is *typed ahead*: it waits in a [`TypeAhead`], and `complete_lookup` submits it later.
+
+use chatty_protocol::features::profiles::{UpdateProfile, UserStatus};
+use chatty_protocol::types::annotation::check_reaction;
+use chatty_protocol::types::message::{MessageRef, Reply};
 
 use crate::commands::confirm::{is_confirmed, warning};
 use crate::commands::grammar::{ParsedInput, password_at};
@@ -10,23 +18,26 @@ use crate::commands::messages::MessageCommand;
 use crate::composer::type_ahead::TypeAhead;
 use crate::conversations::composer_mode::Mode;
 use crate::messages::actions::edit_message;
-use crate::model::{Action, ConversationId, EntryKind};
+use crate::model::{Action, ConversationId, EntryId, EntryKind};
 use crate::prompts::Question;
 use crate::requests::RequestPurpose;
 use crate::thread_drafts::ThreadDraft;
 use crate::tr;
 use crate::view::View;
-use chatty_protocol::features::profiles::{UpdateProfile, UserStatus};
-use chatty_protocol::types::annotation::check_reaction;
 
 impl View {
     /// Submits the draft, or asks for confirmation first.
     pub(super) fn submit(&mut self) {
         if let Some(active) = self.conversations.active_id()
             && let Some(warning) = self.warning_before_submit(active)
-            && !self.is_submit_confirmed(active)
         {
-            return self.ask_to_confirm(active, warning);
+            // Submitting the same draft again confirms it, except in a front end with prompts,
+            // where the user must answer the prompt.
+            let was_asked = self.mark_draft_as_asked(active);
+            let is_confirmation = was_asked && self.prompts.accepts_repetition();
+            if !is_confirmation {
+                return self.ask_to_confirm(active, warning);
+            }
         }
         self.submit_draft();
     }
@@ -39,6 +50,7 @@ impl View {
             return None;
         }
 
+        // First come commands that can't be undone, and very long texts.
         warning(
             active,
             &self.composer,
@@ -48,24 +60,24 @@ impl View {
             &self.session,
         )
         .or_else(|| self.room_mention_warning(active))
-        .or_else(|| self.name_question(active))
+        .or_else(|| self.ambiguous_name_warning(active))
     }
 
-    /// Whether this submission confirms an earlier warning. It also records that the user has been
-    /// asked about this draft.
-    fn is_submit_confirmed(&mut self, active: ConversationId) -> bool {
-        let was_asked = is_confirmed(
+    /// Records that the user is being asked to confirm the current draft. Returns whether they had
+    /// already been asked about it.
+    fn mark_draft_as_asked(&mut self, active: ConversationId) -> bool {
+        is_confirmed(
             active,
             &self.composer,
             &self.messages,
             &self.preferences,
             &mut self.conversations,
             &self.session,
-        );
-        was_asked && self.prompts.accepts_repetition()
+        )
     }
 
-    /// Shows a warning as a prompt if the front end has prompts, and otherwise in the timeline.
+    /// Shows a warning as a prompt if the front end has prompts, which are questions outside the
+    /// timeline. Otherwise the warning goes into the timeline.
     fn ask_to_confirm(&mut self, active: ConversationId, warning: String) {
         if self.prompts.is_wanted {
             self.prompts.question = Some(Question {
@@ -90,7 +102,7 @@ impl View {
     }
 
     /// The warning about a name after `@` that may mean several users, if the draft has one.
-    fn name_question(&self, active: ConversationId) -> Option<String> {
+    fn ambiguous_name_warning(&self, active: ConversationId) -> Option<String> {
         match self.parse(self.composer.draft(&self.conversations)) {
             ParsedInput::Text(text)
             | ParsedInput::Marked(_, text)
@@ -101,6 +113,8 @@ impl View {
         }
     }
 
+    /// The warning about a mention such as `@channel` that would notify many people, if the draft
+    /// has one. Such mentions work only while the Activity feature is on.
     fn room_mention_warning(&self, active: ConversationId) -> Option<String> {
         let input = self.parse(self.composer.draft(&self.conversations));
         let warning = self.attention.rules.warning(active, input, &self.conversations);
@@ -110,8 +124,12 @@ impl View {
     /// Sends the draft, or executes it as a command. A draft that cannot be sent stays in the
     /// composer.
     pub(super) fn submit_draft(&mut self) {
-        if self.submit_edit() {
-            return;
+        if let Some(active) = self.conversations.active_id()
+            && let Some(Mode::Edit(editing)) = self.composer.mode(&self.conversations)
+        {
+            let entry = editing.entry;
+            let message = editing.message;
+            return self.submit_edit(active, entry, message);
         }
 
         let draft = self.composer.draft(&self.conversations).to_owned();
@@ -128,17 +146,26 @@ impl View {
             return self.composer.submit_ahead();
         }
 
-        if self.apps.submit(
+        // An app executes the draft if it is meant for that app.
+        let is_for_app = self.apps.submit(
             active,
             &draft,
             &mut self.composer,
             &mut self.conversations,
             &mut self.session,
-        ) {
+        );
+        if is_for_app {
             return;
         }
 
-        if let ParsedInput::Text(_) | ParsedInput::Marked(..) = input
+        // The text to send, if the input is a message. `mark` is a prefix such as `/me `.
+        let message_text = match &input {
+            ParsedInput::Text(text) => Some(text.clone()),
+            ParsedInput::Marked(manner, text) => Some(format!("{}{text}", manner.mark())),
+            _ => None,
+        };
+
+        if message_text.is_some()
             && let Some(reason) = self.conversations.read_only_reason(active)
         {
             let text = tr!(
@@ -149,20 +176,19 @@ impl View {
             return self.show_note(active, EntryKind::Error, text);
         }
 
-        let message = match &input {
-            ParsedInput::Text(text) => Some(text.clone()),
-            ParsedInput::Marked(manner, text) => Some(format!("{}{text}", manner.mark())),
-            _ => None,
-        };
-        if let Some(text) = message
-            && self.submit_reply(active, &text)
+        if let Some(text) = message_text
+            && let Some(&Mode::Reply(reply)) = self.composer.mode(&self.conversations)
         {
-            return;
+            return self.submit_reply(active, &text, reply);
         }
 
+        // Invalid input stays in the composer, so that the user can correct it.
         if !matches!(input, ParsedInput::Invalid(_)) {
             self.composer.set_draft(String::new(), &mut self.conversations, &self.session);
         }
+
+        // `/status` alone shows the servers' status. With a text after it, it parses the same, but
+        // sets the user's own status.
         match draft.trim().split_once(char::is_whitespace) {
             Some((_, text)) if input == ParsedInput::Status => self.set_status(active, text.trim()),
             _ => self.execute(active, input, &draft),
@@ -193,34 +219,33 @@ impl View {
         }
     }
 
-    /// Executes `/status` with a text, which may start with an emoji.
+    /// Executes `/status TEXT`. The text may start with an emoji, and `clear` removes the status.
     fn set_status(&mut self, conv: ConversationId, typed: &str) {
-        let line = typed.split_whitespace().collect::<Vec<_>>().join(" ");
-        let typed = crate::emoji::replace_shortcodes(if line == "clear" { "" } else { &line });
-        let (first, rest) = typed.split_once(' ').unwrap_or((&typed, ""));
-        let is_emoji = !first.starts_with(':') && check_reaction(first).is_ok();
-        let (emoji, text) = if is_emoji { (first, rest) } else { ("", typed.as_str()) };
-        let mut update = UpdateProfile::default();
-        update.status = Some(UserStatus::new(emoji.to_owned(), text.to_owned(), None));
+        let one_line = typed.split_whitespace().collect::<Vec<_>>().join(" ");
+        let status =
+            crate::emoji::replace_shortcodes(if one_line == "clear" { "" } else { &one_line });
 
-        let done = if typed.is_empty() {
+        // `check_reaction` accepts one emoji. It also accepts a custom emoji's `:name:`, which
+        // stays part of the text here.
+        let (first_word, rest) = status.split_once(' ').unwrap_or((&status, ""));
+        let is_emoji = !first_word.starts_with(':') && check_reaction(first_word).is_ok();
+        let (emoji, text) = if is_emoji { (first_word, rest) } else { ("", status.as_str()) };
+
+        let never_expires = None;
+        let mut update = UpdateProfile::default();
+        update.status = Some(UserStatus::new(emoji.to_owned(), text.to_owned(), never_expires));
+
+        let confirmation = if status.is_empty() {
             tr!("view-status-cleared", "Your status is cleared.")
         } else {
             tr!("view-status-set", "Your status is set. /status clear removes it.")
         };
-        self.session.request_feature(conv, RequestPurpose::Done(done), &update);
+        self.session.request_feature(conv, RequestPurpose::Done(confirmation), &update);
     }
 
-    /// Saves the draft if it is an edit, and returns whether it is. An edit that can't be saved
-    /// stays in the composer.
-    fn submit_edit(&mut self) -> bool {
-        let Some(conv) = self.conversations.active_id() else { return false };
-        let Some(Mode::Edit(editing)) = self.composer.mode(&self.conversations) else {
-            return false;
-        };
-
-        let entry = editing.entry;
-        let message = editing.message;
+    /// Saves the draft as the new text of `entry`. `message` is the entry's message, or `None` if
+    /// no server had it when the edit began. An edit that can't be saved stays in the composer.
+    fn submit_edit(&mut self, conv: ConversationId, entry: EntryId, message: Option<MessageRef>) {
         let text = self.composer.draft(&self.conversations).to_owned();
         if password_at(&text).is_some() {
             let reason = tr!(
@@ -228,7 +253,7 @@ impl View {
                 "Not saved, because that looks like a password. Cancel the edit to use a command."
             );
             self.show_note(conv, EntryKind::Error, reason);
-            return true;
+            return;
         }
 
         let text = self.prepare_and_warn(conv, &text);
@@ -241,23 +266,19 @@ impl View {
         if is_saved {
             self.conversations.cancel_composer_mode();
         }
-        true
     }
 
-    /// Sends a text as a reply if the draft is one, and returns whether it is. A reply that can't
-    /// be sent stays in the composer.
-    fn submit_reply(&mut self, conv: ConversationId, text: &str) -> bool {
-        let Some(&Mode::Reply(reply)) = self.composer.mode(&self.conversations) else {
-            return false;
-        };
-        if self.send(conv, text, Some(reply)) {
+    /// Sends the draft's text as a reply. A reply that can't be sent stays in the composer.
+    fn submit_reply(&mut self, conv: ConversationId, text: &str, reply: Reply) {
+        let is_accepted = self.send(conv, text, Some(reply));
+        if is_accepted {
             self.conversations.cancel_composer_mode();
             self.composer.set_draft(String::new(), &mut self.conversations, &self.session);
         }
-        true
     }
 
-    /// Submits the draft, as a reply to the open thread's root if it is an ordinary message.
+    /// Submits the conversation's own draft, and not the thread's. If the draft is an ordinary
+    /// message and a thread is open, it becomes a reply to the thread's first message.
     pub(super) fn submit_in_thread(&mut self) {
         let Some((conv, reply)) = self.conversations.thread_reply() else {
             return self.submit();
@@ -274,66 +295,84 @@ impl View {
 
         // The reply mode was only for this submission.
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
-        match &mut conversation.composer_mode {
-            // The draft was `/edit`.
-            Some(Mode::Edit(editing)) => editing.reply = None,
-            mode => _ = mode.take_if(|mode| *mode == Mode::Reply(reply)),
+        if conversation.composer_mode == Some(Mode::Reply(reply)) {
+            conversation.composer_mode = None;
+        } else if let Some(Mode::Edit(editing)) = &mut conversation.composer_mode {
+            // The draft was `/edit`. The edit has set the reply mode aside, and would restore it.
+            editing.reply = None;
         }
     }
 
     /// Performs an action while the open thread's draft takes the place of the conversation's, so
     /// that both composers treat commands, passwords and confirmations alike.
     pub(super) fn act_in_thread(&mut self, action: Action) {
-        let Some((conv, to_root)) = self.conversations.thread_reply() else { return };
-        let notes_after = (action == Action::Submit).then(|| self.conversations.next_entry_id());
-        let Some(active) = self.conversations.get_mut(&conv) else { return };
-        if let Some(thread) = &mut active.thread {
-            thread.notes_after = notes_after.or(thread.notes_after);
+        let Some((conv, reply_to_root)) = self.conversations.thread_reply() else { return };
+        let root = reply_to_root.root;
+
+        // The thread also shows the notes, such as errors, that answer its latest submission. Entry
+        // IDs only grow, so a new ID marks where those notes start.
+        let is_submit = action == Action::Submit;
+        let notes_after = is_submit.then(|| self.conversations.next_entry_id());
+        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+        if is_submit && let Some(thread) = &mut conversation.thread {
+            thread.notes_after = notes_after;
         }
 
-        // Swap the thread's draft in.
-        let own = active.thread_drafts.get(to_root.root).cloned().unwrap_or_default();
-        let draft = std::mem::replace(&mut active.draft, own.text);
-        let mode = active.composer_mode.replace(Mode::Reply(own.reply.unwrap_or(to_root)));
-        let is_confirming = std::mem::replace(&mut active.is_confirming, own.is_confirming);
+        // Swap the thread's draft in, and set the conversation's main draft aside.
+        let thread_draft = conversation.thread_drafts.get(root).cloned().unwrap_or_default();
+        let thread_mode = Mode::Reply(thread_draft.reply.unwrap_or(reply_to_root));
+        let main_draft = std::mem::replace(&mut conversation.draft, thread_draft.text);
+        let main_mode = conversation.composer_mode.replace(thread_mode);
+        let main_is_confirming =
+            std::mem::replace(&mut conversation.is_confirming, thread_draft.is_confirming);
 
         self.act(action);
 
-        // Store what is left of the thread's draft, and restore the conversation's.
-        let Some(active) = self.conversations.get_mut(&conv) else { return };
-        let own = ThreadDraft {
-            text: active.lasting_draft().to_owned(),
-            reply: active.lasting_reply().filter(|reply| *reply != to_root),
-            is_confirming: active.is_confirming,
+        // Store what is left of the thread's draft. If the action has started an edit, the
+        // "lasting" draft and reply are those from before the edit.
+        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+        let remaining = ThreadDraft {
+            text: conversation.lasting_draft().to_owned(),
+            reply: conversation.lasting_reply().filter(|reply| *reply != reply_to_root),
+            is_confirming: conversation.is_confirming,
         };
-        active.thread_drafts.set(to_root.root, own);
-        active.draft = draft;
-        active.is_confirming = is_confirming;
-        // An edit always uses the conversation's draft, also after `/edit` in a thread.
-        if let Some(Mode::Edit(editing)) = std::mem::replace(&mut active.composer_mode, mode) {
+        conversation.thread_drafts.set(root, remaining);
+
+        // Restore the main draft.
+        conversation.draft = main_draft;
+        conversation.is_confirming = main_is_confirming;
+        let mode_after_action = std::mem::replace(&mut conversation.composer_mode, main_mode);
+
+        // Edits always use the main composer, so after `/edit` in a thread, start it again there.
+        if let Some(Mode::Edit(editing)) = mode_after_action {
             self.act(Action::StartEdit(editing.entry));
         }
     }
 
-    /// Sends the input typed during a login, if the account turned out to be unchanged.
+    /// Submits the input that was typed ahead during a login. It is called when the account turns
+    /// out to be unchanged.
     pub(super) fn resume_after_login(&mut self) {
         let Some(ahead) = self.composer.take_after_login() else {
             return;
         };
         match self.conversations.active_id() {
             Some(active) => self.complete_lookup(active, ahead),
+            // There is nowhere to send the input, so discard it and tell the user.
             None => self.composer.not_found(ahead, &mut self.conversations, &self.session),
         }
     }
 
-    /// Switches to the conversation that was looked up, and sends the input typed ahead.
+    /// Switches to the conversation that was looked up, and submits there the lines that were typed
+    /// ahead. An unfinished line joins the draft. If the switch fails, the input is discarded, and
+    /// the user is told.
     pub(super) fn complete_lookup(&mut self, conv: ConversationId, ahead: TypeAhead) {
         self.activate(conv);
         if self.conversations.active_id() != Some(conv) {
             return self.composer.not_found(ahead, &mut self.conversations, &self.session);
         }
 
-        // What was typed ahead is neither an edit nor a reply, so leave those modes first.
+        // What was typed ahead is neither an edit nor a reply, so leave those modes first. That can
+        // take two steps, because cancelling an edit may bring back a reply.
         let has_input = !ahead.entered.is_empty() || !ahead.draft.is_empty();
         while has_input && self.composer.mode(&self.conversations).is_some() {
             self.conversations.cancel_composer_mode();
@@ -348,15 +387,23 @@ impl View {
     /// Submits one line that was typed ahead. The line may switch to another conversation, but the
     /// existing draft stays with the current one.
     fn submit_typed_ahead(&mut self, line: String) {
-        let here = self.conversations.active_id().filter(|_| self.composer.awaits().is_none());
-        let conversation = here.and_then(|here| self.conversations.get_mut(&here));
-        let existing = conversation.map(|conversation| std::mem::take(&mut conversation.draft));
+        // An earlier line may have started another lookup. This line is then typed ahead once more,
+        // and doesn't touch any conversation's draft.
+        let is_waiting_again = self.composer.awaits().is_some();
+        let draft_owner = if is_waiting_again { None } else { self.conversations.active_id() };
+
+        // Set the existing draft aside, because the line is submitted through the composer.
+        let existing = match draft_owner.and_then(|conv| self.conversations.get_mut(&conv)) {
+            Some(conversation) => std::mem::take(&mut conversation.draft),
+            None => String::new(),
+        };
 
         self.composer.set_draft(line, &mut self.conversations, &self.session);
         self.submit();
 
-        if let Some(conversation) = here.and_then(|here| self.conversations.get_mut(&here)) {
-            let unsent = std::mem::replace(&mut conversation.draft, existing.unwrap_or_default());
+        // Put the existing draft back. If the line is still in the composer, it joins the draft.
+        if let Some(conversation) = draft_owner.and_then(|conv| self.conversations.get_mut(&conv)) {
+            let unsent = std::mem::replace(&mut conversation.draft, existing);
             self.composer.add_to_draft(unsent, &mut self.conversations, &self.session);
         }
     }

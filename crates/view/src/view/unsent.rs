@@ -1,5 +1,11 @@
-//! Edits and deletes messages that were written offline and have not left the outbox. No server knows them, so they are
-//! changed in place.
+//! Edits and deletes messages that were written offline, and that no server has seen.
+//!
+//! A message is *outgoing* until a server acknowledges it. In this module, an outgoing message is
+//! *unsent* if the view is offline and the message has never left the client's outbox. An unsent
+//! message needs no request to change: it is rewritten or withdrawn in the outbox itself.
+//!
+//! The connection may come back while the user is editing. So by the time that they save the edit,
+//! the message may be on its way or already stored, and `edit_unsent` handles those cases too.
 
 use chatty_protocol::client::Ticket;
 use chatty_protocol::event::TEXT_BYTES_MAX;
@@ -14,44 +20,61 @@ use crate::tr;
 use crate::view::View;
 
 impl View {
-    /// The ticket and entry of a message in the active conversation, if it can be changed in place.
+    /// The ticket and the entry of an unsent message in the active conversation. `None` for any
+    /// other entry, and for a message with a file, where the user cancels the upload instead.
     pub(super) fn unsent(&self, id: EntryId) -> Option<(Ticket, &RawEntry)> {
         let (ticket, entry) = self.conversations.active()?.timeline.outgoing_entry(id)?;
         let is_waiting = self.session.is_offline() && self.session.client().is_unsent(ticket);
-        // An upload is cancelled instead.
         (is_waiting && entry.file.is_none()).then_some((ticket, entry))
     }
 
-    /// The last outgoing message of the open thread or else of the room, if it can be edited in place.
+    /// The last outgoing message, if it is an unsent text and so can be edited. While a thread is
+    /// open, only the replies in that thread count.
     pub(super) fn last_unsent(&self) -> Option<EntryId> {
         let conversation = self.conversations.active()?;
         let last = conversation.timeline.outgoing().rfind(|entry| match &conversation.thread {
             Some(thread) => entry.reply.is_some_and(|reply| reply.root == thread.root),
             None => self.preferences.is_wanted(entry),
         })?;
-        (last.message_kind == Kind::Text && self.unsent(last.id).is_some()).then_some(last.id)
+
+        let is_editable = last.message_kind == Kind::Text && self.unsent(last.id).is_some();
+        is_editable.then_some(last.id)
     }
 
-    /// The number of replies in a thread that wait for a server. Without it, nothing in the room might lead to them.
+    /// The number of outgoing replies in the thread that starts with `root`, or 0 while online.
+    ///
+    /// It is added to the root's reply count. Otherwise the room might show no sign of the thread.
     pub(super) fn unsent_replies(&self, root: MessageRef) -> u32 {
-        let active = self.conversations.active().filter(|_| self.session.is_offline());
-        let outgoing = active.into_iter().flat_map(|conversation| conversation.timeline.outgoing());
-        outgoing.map(|entry| u32::from(entry.reply.is_some_and(|reply| reply.root == root))).sum()
+        if !self.session.is_offline() {
+            return 0;
+        }
+        let Some(conversation) = self.conversations.active() else { return 0 };
+
+        let replies = conversation.timeline.outgoing().filter_map(|entry| entry.reply);
+        let count = replies.filter(|reply| reply.root == root).count();
+        u32::try_from(count).unwrap_or(u32::MAX)
     }
 
+    /// Puts an unsent message into the composer for editing. Does nothing while the composer waits
+    /// for a user lookup or a login.
     pub(super) fn start_unsent_edit(&mut self, id: EntryId) {
-        let text = self.unsent(id).map(|(_, entry)| entry_text::as_typed(entry.kind, &entry.text));
-        if let Some(text) = text.filter(|_| self.composer.awaits().is_none())
+        let Some((_, entry)) = self.unsent(id) else { return };
+        let text = entry_text::as_typed(entry.kind, &entry.text);
+
+        if self.composer.awaits().is_none()
             && let Some(conversation) = self.conversations.active_mut()
         {
+            // `None` says that there is no stored message to refer to.
             conversation.start_edit(id, None, text);
         }
     }
 
-    /// Saves an edit of a message that was unsent when the edit began. Returns whether the text was accepted. If not, it
-    /// shows an error.
+    /// Saves an edit of a message that was unsent when the edit began. Returns whether the text was
+    /// accepted. If not, the user is shown an error.
     pub(super) fn edit_unsent(&mut self, id: EntryId, text: &str) -> bool {
-        if self.conversations.target(id).is_some() {
+        // If a server has stored the message in the meantime, this is an ordinary edit.
+        let is_stored = self.conversations.target(id).is_some();
+        if is_stored {
             return self.messages.edit_entry(id, text, &mut self.conversations, &mut self.session);
         }
 
@@ -64,10 +87,9 @@ impl View {
         let problem = match self.unsent(id) {
             Some((ticket, _)) if (1..=TEXT_BYTES_MAX).contains(&text.len()) => {
                 self.session.rewrite_unsent(ticket, text.to_owned());
-                let active = self.conversations.active_mut();
-                active
-                    .into_iter()
-                    .for_each(|conversation| conversation.timeline.rewrite_outgoing(ticket, text));
+                if let Some(conversation) = self.conversations.active_mut() {
+                    conversation.timeline.rewrite_outgoing(ticket, text);
+                }
                 return true;
             }
             Some(_) => {
@@ -94,10 +116,14 @@ impl View {
         false
     }
 
+    /// Deletes an unsent message, so that it is never sent. Any edit of it is cancelled.
     pub(super) fn withdraw_unsent(&mut self, id: EntryId) {
         let Some((ticket, _)) = self.unsent(id) else { return };
+
+        // Both the client and the view keep track of outgoing messages.
         self.session.withdraw_unsent(ticket);
         self.conversations.outbox.withdraw(ticket);
+
         let Some(conversation) = self.conversations.active_mut() else { return };
         conversation.timeline.take_outgoing(ticket);
         if matches!(&conversation.composer_mode, Some(Mode::Edit(edit)) if edit.entry == id) {
