@@ -1,41 +1,52 @@
-//! What the web app has drawn last. With that, it skips a render that would change nothing, and reuses the objects of
-//! the conversations that are the same as before.
+//! Remembers what the web app has drawn last, to save it work in two ways:
+//!
+//! - It can skip a render that would change nothing.
+//! - It can reuse its JavaScript objects for the conversations that are the same as before. Such a
+//!   conversation is not sent again, but is replaced by its index in the previous list.
 
 use std::collections::BTreeMap;
 
 use chatty_view::{AccountState, ConversationSummary, Snapshot, View, Viewport};
 use serde::Serialize;
 
-/// A conversation in the list.
+/// One conversation of the list, as it is sent to the web app. In JSON, it is a number or an
+/// object.
 #[derive(Serialize)]
 #[serde(untagged)]
 enum Row<'a> {
-    /// Its position in the list that was drawn before.
+    /// The conversation is the same as the one at this index of the previous list.
     Unchanged(usize),
+    /// The conversation is new or has changed.
     Changed(&'a ConversationSummary),
 }
 
+/// The view's state at the time of the last draw.
 #[derive(Debug, Default)]
 pub(crate) struct Drawn {
     viewport: Viewport,
-    /// Without its list of conversations.
+    /// The snapshot for that viewport, without its list of conversations.
     snapshot: Snapshot,
+    /// The list of conversations.
     conversations: Vec<ConversationSummary>,
+    /// The account's state. The web app fetches it separately, but a change also needs a render.
     account: AccountState,
 }
 
 impl Drawn {
-    /// Whether the view would be drawn the same again. The web app follows the clock by itself.
+    /// Whether drawing the view again would show the same.
     pub(crate) fn is_current(&self, view: &View) -> bool {
         let mut snapshot = view.snapshot_without_list(&self.viewport);
+
+        // Ignore the clock, which the web app advances by itself.
         snapshot.clock_ms = self.snapshot.clock_ms;
         snapshot == self.snapshot
             && *view.account() == self.account
             && view.conversation_list() == self.conversations
     }
 
-    /// Returns a JSON array of the snapshot without its conversations, and a [`Row`] for each of those. The rows
-    /// are null if the list is the same.
+    /// Records the view's current state as drawn, and returns what to draw as the JSON array
+    /// `[snapshot, rows]`. The snapshot lacks its conversations, and `rows` has a [`Row`] for each
+    /// of them. `rows` is `null` if the whole list is unchanged.
     pub(crate) fn replace(
         &mut self,
         view: &View,
@@ -49,11 +60,14 @@ impl Drawn {
         Ok(json)
     }
 
+    /// The rows for a new list of conversations, given the list that was drawn last.
     fn rows<'a>(&self, conversations: &'a [ConversationSummary]) -> Vec<Row<'a>> {
-        let positions: BTreeMap<_, _> =
-            self.conversations.iter().enumerate().map(|(at, before)| (before.id, at)).collect();
-        let rows = conversations.iter().map(|summary| match positions.get(&summary.id) {
-            Some(&at) if self.conversations[at] == *summary => Row::Unchanged(at),
+        let previous = &self.conversations;
+        let previous_indexes: BTreeMap<_, _> =
+            previous.iter().enumerate().map(|(index, summary)| (summary.id, index)).collect();
+
+        let rows = conversations.iter().map(|summary| match previous_indexes.get(&summary.id) {
+            Some(&index) if previous[index] == *summary => Row::Unchanged(index),
             _ => Row::Changed(summary),
         });
         rows.collect()

@@ -1,15 +1,16 @@
 //! The JSON that the web app exchanges with the state machine: the types of [`chatty_view::model`],
-//! and [`Visitor`].
+//! [`Visitor`], and the arguments of translated texts.
 //!
-//! `web/src/types.ts` is generated from them. A test checks that it is current, and rewrites it if
-//! `CHATTY_TYPES=write` is set.
+//! `web/src/types.ts` is generated from those types. A test checks that it is current, and rewrites
+//! it if `CHATTY_TYPES=write` is set.
 
 #[cfg(test)]
 mod tests;
 
+use chatty_protocol::types::translatable::Arg;
 use serde::Deserialize;
 
-use chatty_protocol::types::translatable::Arg;
+// The other modules parse JSON under this name.
 pub(crate) use serde_json::from_str as read;
 
 /// Who opened the web app, and how.
@@ -23,17 +24,21 @@ pub struct Visitor {
     /// This browser's name in the account's list of devices.
     pub device: String,
     /// Whether to end with `name_taken` instead of making an account under a taken name.
+    // `name_taken` is a reason for which the session ends: see `EndReason::NameTaken`.
     #[serde(default)]
     pub checks_name: bool,
 }
 
-/// The arguments of a text, as the `args` of the web app's `CodedText`.
+/// Encodes the named arguments of a translatable text as a JSON object, such as
+/// `{"nick":"ann","count":3}`. That is the form of `args` in the web app's type `CodedText`.
 pub fn text_arguments(args: &[(&str, Arg)]) -> String {
     let fields: Vec<String> =
         args.iter().map(|(name, value)| format!("{}:{}", quoted(name), arg_json(value))).collect();
     format!("{{{}}}", fields.join(","))
 }
 
+/// One argument as JSON. A size or a time becomes an object, so that the web app can format it for
+/// the user's language.
 fn arg_json(value: &Arg) -> String {
     match value {
         Arg::Number(number) => number.to_string(),

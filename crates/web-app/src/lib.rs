@@ -1,10 +1,14 @@
 //! The WebAssembly core of the web app: [`chatty_view::View`] behind a few functions that
 //! JavaScript calls.
 //!
-//! Bytes from connections go in and commands come out. The display state and user actions are JSON
-//! of the view's own types: see [`json`]. The web app provides sockets, timers and storage, in
-//! `web/src/session/session.ts`. Everything except the thin wrapper around [`machine`] builds and is tested
-//! on any platform.
+//! JavaScript provides the sockets, timers and storage, in `web/src/session/session.ts`. It passes
+//! received bytes and the user's actions to the state machine in [`machine`], and executes the
+//! commands that come out. Actions and the state to display are JSON of the view's own types: see
+//! [`json`].
+//!
+//! Only the module `wasm`, which has the bindings, needs WebAssembly. The others build and are
+//! tested on any platform. The bindings' macros generate unsafe code, so the crate forbids it
+//! module by module.
 
 #[forbid(unsafe_code)]
 pub mod json;

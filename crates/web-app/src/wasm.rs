@@ -1,7 +1,14 @@
-//! The JavaScript bindings of [`crate::machine`]. They contain no logic.
+//! The JavaScript bindings of [`crate::machine`], and of the few other functions that the web app
+//! needs from Rust: hashing files, and setting the callbacks for translations and emoji.
 //!
-//! Times are milliseconds of `performance.now()`. After each input, drain [`Machine::poll`], then
-//! set a timer for [`Machine::next_deadline`].
+//! The bindings only convert types. Most methods of [`Machine`] call the method of the same name
+//! in [`machine::Machine`], which has the full documentation. A few have another name, which is
+//! the one that JavaScript uses.
+//!
+//! Times are milliseconds of `performance.now()`, and `conn` is the number of a connection. After
+//! each input, JavaScript calls [`Machine::poll`] until it returns nothing, and then sets a timer
+//! for [`Machine::next_deadline`]. `poll` returns each [`HostCommand`] as a *step*: an array of the
+//! command's name and its arguments, such as `["dial", 1, "https://chat.example.org"]`.
 
 use std::cell::RefCell;
 
@@ -15,6 +22,7 @@ use wasm_bindgen::prelude::*;
 use crate::json::{read, text_arguments};
 use crate::machine::{self, Config, EndReason, HostCommand};
 
+// The TypeScript type of a step. It must agree with `Machine::poll`.
 #[wasm_bindgen(typescript_custom_section)]
 const STEP: &str = r#"
 /** What a page does next; the numbers are of connections, and of versions of the outbox. */
@@ -44,13 +52,15 @@ extern "C" {
     fn log_error(text: &str);
 }
 
+// JavaScript's callbacks. The view takes plain function pointers, which can't capture them.
 thread_local! {
     static TRANSLATOR: RefCell<Option<Function>> = const { RefCell::new(None) };
     static SHORTCODES: RefCell<Option<Function>> = const { RefCell::new(None) };
 }
 
-/// Sets the function that formats the Fluent message with an ID, given its arguments as JSON. If it returns nothing,
-/// the terminal's English is shown.
+/// Sets the function that translates a text. It gets the ID of a message in the web app's Fluent
+/// files, and the arguments as JSON. If it returns nothing, the English in the Rust source is
+/// shown.
 #[wasm_bindgen(js_name = setTranslator)]
 pub fn set_translator(
     #[wasm_bindgen(unchecked_param_type = "(id: string, args: string) => string | undefined")]
@@ -64,7 +74,7 @@ pub fn set_translator(
     });
 }
 
-/// Sets the function that returns the emoji with a name.
+/// Sets the function that returns the emoji for the name in a shortcode, such as `smile`.
 #[wasm_bindgen(js_name = setShortcodes)]
 pub fn set_shortcodes(
     #[wasm_bindgen(unchecked_param_type = "(name: string) => string | undefined")] lookup: Function,
@@ -76,17 +86,22 @@ pub fn set_shortcodes(
     });
 }
 
-/// The 32-byte hash of the piece with this index, of a file with this size. Pieces are 512 KiB, and an empty file has
-/// one empty piece. The hashes of all pieces, joined, are the part `hashes` of an upload.
+/// The 32-byte hash of one piece of a file. Files are hashed in pieces of 512 KiB, and an empty
+/// file has one empty piece. An upload sends the hashes of all pieces, concatenated, as its part
+/// named `hashes`.
 #[wasm_bindgen]
 pub fn hash_piece(file_size: f64, index: u32, piece: &[u8]) -> Vec<u8> {
     piece_hash(file_size as u64, index, piece).to_vec()
 }
 
-/// A file's hash in hexadecimal, from the joined hashes of its pieces. Hash a thumbnail as a file of one piece.
+/// A file's hash in hexadecimal, from the concatenated hashes of its pieces. Hash a thumbnail as a
+/// file of one piece.
 #[wasm_bindgen]
 pub fn hash_file(piece_hashes: &[u8]) -> String {
-    hex::encode(&PieceHashes::from_iter(piece_hashes.as_chunks().0.iter().copied()).file_hash())
+    // Split the bytes into hashes of 32 bytes each.
+    let (hashes, _remainder) = piece_hashes.as_chunks();
+    let file_hash = PieceHashes::from_iter(hashes.iter().copied()).file_hash();
+    hex::encode(&file_hash)
 }
 
 /// The state machine as exported to JavaScript.
@@ -95,7 +110,9 @@ pub struct Machine(machine::Machine);
 
 #[wasm_bindgen]
 impl Machine {
-    /// See [`Config`]. Without `left`, nothing is saved. `visitor` is a `Visitor` as JSON.
+    /// Creates the state machine from the fields of [`Config`]. `pages` are the servers' web
+    /// addresses. `left` has the saved outboxes, and is absent if the browser has no storage.
+    /// `visitor` is a `Visitor` as JSON.
     ///
     /// # Errors
     /// The JSON is not a valid visitor.
@@ -137,7 +154,8 @@ impl Machine {
         self.0.show(json).map_err(|error| JsError::new(&error))
     }
 
-    /// Returns `[Snapshot, (ConversationSummary | number)[]]` as JSON. See [`machine::Machine::draw`].
+    /// Like `show`, for a snapshot that is going to be drawn. Returns `[Snapshot,
+    /// (ConversationSummary | number)[] | null]` as JSON. See [`machine::Machine::draw`].
     ///
     /// # Errors
     /// The JSON is not a valid viewport.
@@ -163,7 +181,7 @@ impl Machine {
         self.0.changed_people()
     }
 
-    /// Takes all of the account's stored drafts.
+    /// Merges all of the account's stored drafts, which its tabs share, into this tab's.
     pub fn merge_drafts(&mut self, records: Vec<Uint8Array>) {
         self.0.merge_drafts(&from_js_arrays(records));
     }
@@ -173,17 +191,18 @@ impl Machine {
         self.0.save_drafts();
     }
 
-    /// Takes over what a closed tab has left. Returns what remains of its state, if that has changed.
+    /// Takes over the drafts and other unsent work in a closed tab's saved state. Returns that
+    /// state without them, or nothing if it had none.
     pub fn adopt_state(&mut self, state: &[u8]) -> Option<Vec<u8>> {
         self.0.adopt_state(state)
     }
 
     /// Takes over a closed tab's outbox, and returns whether that was possible.
-    pub fn adopt_outbox(&mut self, now: f64, messages: Vec<u8>, changes: Vec<u8>) -> bool {
-        self.0.adopt_outbox(now, messages, changes)
+    pub fn adopt_outbox(&mut self, now_ms: f64, messages: Vec<u8>, changes: Vec<u8>) -> bool {
+        self.0.adopt_outbox(now_ms, messages, changes)
     }
 
-    /// The completions for the word before the cursor.
+    /// The completions for the last word of `before`, which is the text before the cursor.
     pub fn complete(&self, before: &str) -> Vec<String> {
         self.0.complete(before)
     }
@@ -218,9 +237,9 @@ impl Machine {
         self.0.bytes_in(now_ms, conn, bytes);
     }
 
-    /// Reports that the outbox is saved up to this version.
-    pub fn kept(&mut self, now_ms: f64, batch: u32) {
-        self.0.outbox_saved(now_ms, batch);
+    /// Reports that the step `keep_outbox` with this number has completed.
+    pub fn kept(&mut self, now_ms: f64, number: u32) {
+        self.0.outbox_saved(now_ms, number);
     }
 
     /// Reports that the outbox can no longer be saved.
@@ -243,19 +262,20 @@ impl Machine {
         self.0.ends(now_ms);
     }
 
-    /// Returns the next command for the web app.
+    /// Returns the next command for the web app as a step, or nothing if there is none.
     pub fn poll(&mut self) -> Option<Step> {
         let (name, arguments): (&str, Vec<JsValue>) = match self.0.poll()? {
             HostCommand::Dial(conn, page) => ("dial", vec![conn.into(), page.into()]),
             HostCommand::Send(conn, message) => ("send", vec![conn.into(), to_js_bytes(message)]),
             HostCommand::HangUp(conn) => ("hang_up", vec![conn.into()]),
             HostCommand::KeepDrafts(state) => {
+                // The shared drafts that have changed go with the state, as `[key, record]` pairs.
                 let drafts = std::iter::from_fn(|| self.0.poll_draft_write())
                     .map(|(key, record)| Array::of2(&key.into(), &to_js_bytes(record)));
                 ("keep_drafts", vec![to_js_bytes(state), Array::from_iter(drafts).into()])
             }
-            HostCommand::KeepOutbox(batch, messages, changes) => {
-                ("keep_outbox", vec![batch.into(), to_js_bytes(messages), to_js_bytes(changes)])
+            HostCommand::KeepOutbox(number, messages, changes) => {
+                ("keep_outbox", vec![number.into(), to_js_bytes(messages), to_js_bytes(changes)])
             }
             HostCommand::Cache(CacheWrite::Put { key, bytes: record, days }) => {
                 ("cache_put", vec![key.into(), to_js_bytes(record), days.into()])
@@ -269,6 +289,7 @@ impl Machine {
             HostCommand::Changed => ("changed", vec![]),
             HostCommand::ComposerChanged => ("composer_changed", vec![]),
             HostCommand::PickFile => ("pick_file", vec![]),
+            // The step `call` is a notification, and has nothing to do with voice calls.
             HostCommand::Notify(notification) => ("call", vec![notification.into()]),
             HostCommand::Ended(end) => ("ended", end_arguments(end)),
         };
