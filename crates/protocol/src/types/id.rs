@@ -1,8 +1,18 @@
 //! Identifiers for clusters, servers, runs, accounts, rooms, messages and events.
 //!
-//! Every id is a newtype over 128 bits, encoded as 16 bytes on the wire and on disk and displayed
-//! as a UUID. Each documents whether it survives a restart, because a reused id would let two
-//! different contents share it (the sequence-number bugs found by Jepsen and in corrosion).
+//! Most IDs are newtypes over 128 bits, encoded as 16 bytes on the wire and on disk, and displayed
+//! as UUIDs. They are made in three ways:
+//!
+//! - A *generated* ID is random. Most are UUIDv7, which start with the time of their creation.
+//! - A *derived* ID is a hash, for example of a room's name. Servers that can't reach each other
+//!   still arrive at the same ID.
+//! - Either can be *tagged*: its last bytes then say what it identifies, such as a private room or
+//!   a webhook. A server can tell that from the ID alone, before it has any event about it.
+//!
+//! A *pseudo-room* is a [`RoomId`] that has no messages, and under which other data is stored.
+//!
+//! The 64-bit IDs at the end of this file are counters that are valid only within one process or
+//! one session.
 
 use std::fmt;
 use std::str::FromStr;
@@ -10,6 +20,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use uuid::Uuid;
 
+/// Declares a 128-bit ID. It is serialized as a UUID in text formats, and as 16 bytes otherwise.
 macro_rules! id128 {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
@@ -86,21 +97,23 @@ id128! {
     ServerId
 }
 id128! {
-    /// One run of a server (UUIDv7), generated and fsynced at **every** process start. It never
-    /// survives a restart, so a lost log tail cannot give two events one id.
+    /// One run of a server, and therefore its log (UUIDv7). A new one is generated and synced to
+    /// disk at **every** start. If a restarted server has lost the end of its log, it thus can't
+    /// give a new event the ID of a lost one.
     Origin
 }
 id128! {
-    /// A user's account (UUIDv7).
+    /// The account of a user or a bot. The constructors below say which kinds there are.
     AccountId
 }
 id128! {
-    /// A room. Public rooms: [`RoomId::public`]; direct messages: [`RoomId::direct`].
+    /// A room, a direct or group conversation, or a pseudo-room.
     RoomId
 }
 id128! {
-    /// A message id, chosen by the client (UUIDv7 from the server's clock). A message's identity is
-    /// ([`RoomId`], [`AccountId`], [`Mid`]) and survives every retry and failover.
+    /// The ID of a message or a change. The client generates it as a UUIDv7, with the time of the
+    /// server's clock. A message's identity is its [`RoomId`], [`AccountId`] and [`Mid`], and stays
+    /// the same across retries and failovers.
     Mid
 }
 
@@ -109,36 +122,55 @@ id128! {
     DeviceId
 }
 
-/// The namespace of public room ids: a random UUID that must never change.
+// The namespaces of the room IDs that are derived as UUIDv5. Each is a random UUID that must never
+// change.
+
+/// The namespace of [`RoomId::public`].
 const PUBLIC_ROOMS: Uuid = Uuid::from_u128(0x5d6f_1c0e_8f43_4b6a_9a55_3c1f_7d10_21b8);
-/// The namespace of direct conversation ids.
+/// The namespace of [`RoomId::direct`].
 const DIRECT_ROOMS: Uuid = Uuid::from_u128(0x0b8e_54d2_62c7_4c0f_8d7e_9f0a_44e6_c35d);
-/// The namespace of the ids under which accounts store their private data.
+/// The namespace of [`RoomId::own`].
 const OWN_ROOMS: Uuid = Uuid::from_u128(0x2f65_b763_b369_4a0f_b0bb_875e_14c5_aecb);
-/// The namespace of the ids for unattended clients' read markers.
+/// The namespace of [`RoomId::unattended`].
 const UNATTENDED: Uuid = Uuid::from_u128(0x7c41_90fb_2d6e_4a87_b3c5_e81d_06f2_9a34);
-/// The namespace of the ids of rooms that reuse an earlier room's name.
+/// The namespace of [`RoomId::successor`].
 const NEXT_ROOMS: Uuid = Uuid::from_u128(0x228c_c2a2_99dd_4fc1_89e1_c2bd_142f_0240);
-/// The last four bytes of a private group's id, which spell `shut` and make servers treat it as
-/// private. Older groups have random bytes there.
-const PRIVATE_GROUP_TAG: u32 = 0x7368_7574;
-/// The same for a group conversation. They spell `talk`.
-const CONVERSATION_TAG: u32 = 0x7461_6c6b;
-/// The last four bytes of a scheduled message's id. They spell `late`.
-const SCHEDULED_TAG: u32 = 0x6c61_7465;
+
 /// The cluster's own pseudo-room: a random UUID that must never change.
 const CLUSTER_ROOM: u128 = 0x6c1a_10b3_db1c_4c3d_b2a0_e4e4_c2e1_6949;
 
+/// The tag of a private room, which spells `shut`. Older private rooms have random bytes there.
+const PRIVATE_GROUP_TAG: u32 = 0x7368_7574;
+/// The tag of a group conversation, which spells `talk`.
+const CONVERSATION_TAG: u32 = 0x7461_6c6b;
+/// The tag of a scheduled message, which spells `late`.
+const SCHEDULED_TAG: u32 = 0x6c61_7465;
+/// The tag of a guest account whose name can expire, which spells `free`. Older accounts have
+/// random bytes there, so one in four billion of them is mistaken for a tagged one.
+const GUEST_TAG: u32 = 0x6672_6565;
+
+/// Replaces the last four bytes of an ID with a tag.
+const fn with_tag(bits: u128, tag: u32) -> u128 {
+    (bits & !(u32::MAX as u128)) | tag as u128
+}
+
+/// Whether the last four bytes of an ID are this tag.
+const fn has_tag(bits: u128, tag: u32) -> bool {
+    bits as u32 == tag
+}
+
 impl RoomId {
-    /// The room with this name, unless it was renamed or deleted. The id is a UUIDv5 of the
-    /// case-folded name, so both sides of a partition create the same room. Programs of the first
-    /// release rely on this. Newer code should ask a server.
+    /// The ID of the first public room with this name, ignoring case. It is derived from the name,
+    /// so both sides of a partition create the same room.
+    ///
+    /// That room may since have been renamed or deleted. Programs of the first release rely on this
+    /// function, but newer code should ask a server.
     pub fn public(name: &str) -> Self {
         Self(Uuid::new_v5(&PUBLIC_ROOMS, name.to_lowercase().as_bytes()).as_u128())
     }
 
-    /// The next room with the same name, after this one was deleted or renamed. It depends only on
-    /// this id, so two servers that create it concurrently create the same room.
+    /// The ID of the next room with the same name, after this room was deleted or renamed. It
+    /// depends only on this ID, so two servers that create it concurrently create the same room.
     #[must_use]
     pub fn successor(self) -> Self {
         Self(Uuid::new_v5(&NEXT_ROOMS, &self.to_bytes()).as_u128())
@@ -153,34 +185,38 @@ impl RoomId {
         Self(Uuid::new_v5(&DIRECT_ROOMS, &name).as_u128())
     }
 
-    /// A private group. It is private until someone opens it, whichever of its events have arrived.
+    /// The ID of a new private room, which this API calls a *group*. Its tag makes servers treat it
+    /// as private even before its events have arrived, until someone opens it.
     pub const fn group(random: u128) -> Self {
-        let last = u32::MAX as u128;
-        Self((random & !last) | PRIVATE_GROUP_TAG as u128)
+        Self(with_tag(random, PRIVATE_GROUP_TAG))
     }
 
-    /// The [group](Self::group) that holds a room of another chat. Every import of that room finds
-    /// the same one.
+    /// The ID of the [private room](Self::group) that holds the imported `room` of the chat
+    /// `source`. Every import of that room derives the same ID.
     pub fn imported(source: &str, room: &str) -> Self {
         let hash = blake3::derive_key("chatty imported room", &super::to_bytes(&(source, room)));
         Self::group(super::first_sixteen(&hash.into()))
     }
 
-    /// The group conversation of these accounts. Both sides of a partition derive the same one.
+    /// The ID of the group conversation of these accounts. Both sides of a partition derive the
+    /// same ID.
     pub fn conversation(members: &std::collections::BTreeSet<AccountId>) -> Self {
         let hash = blake3::derive_key("chatty group conversation", &super::to_bytes(members));
+        // The one-byte tag doesn't matter, because the four-byte tag overwrites it.
         let bits = uuid_v8(super::first_sixteen(&hash.into()), 0);
-        Self((bits & !(u32::MAX as u128)) | CONVERSATION_TAG as u128)
+        Self(with_tag(bits, CONVERSATION_TAG))
     }
 
-    /// Whether it was made by [`Self::conversation`]. The UUID's version tells it from an ID that a name yields.
+    /// Whether it was made by [`Self::conversation`].
     pub const fn is_conversation(self) -> bool {
-        self.0 & u32::MAX as u128 == CONVERSATION_TAG as u128 && (self.0 >> 76) & 0xf == 8
+        // An ID that is derived from a room's name could end in the same tag, but is a UUIDv5.
+        let uuid_version = (self.0 >> VERSION_SHIFT) & 0xf;
+        has_tag(self.0, CONVERSATION_TAG) && uuid_version == 8
     }
 
     /// Whether it was made by [`Self::group`] or [`Self::conversation`].
     pub const fn is_group(self) -> bool {
-        self.0 & u32::MAX as u128 == PRIVATE_GROUP_TAG as u128 || self.is_conversation()
+        has_tag(self.0, PRIVATE_GROUP_TAG) || self.is_conversation()
     }
 
     /// The pseudo-room for an account's own data, such as its settings. It has no messages.
@@ -194,66 +230,87 @@ impl RoomId {
         Self(CLUSTER_ROOM)
     }
 
-    /// The id for the markers of what unattended clients received in this conversation. Markers
-    /// under the conversation's own id record what the user has read.
+    /// The pseudo-room whose read markers record what *unattended* clients have received in this
+    /// conversation. Those are programs that no person is watching. The markers under the
+    /// conversation's own ID record what the user has read.
     #[must_use]
     pub fn unattended(self) -> Self {
         Self(Uuid::new_v5(&UNATTENDED, &self.to_bytes()).as_u128())
     }
 }
 
-/// A UUIDv7 (RFC 9562): 48 bits of unix milliseconds, then 74 random bits.
+// The layout of a UUID (RFC 9562), from its highest bit: 48 bits that hold the time if it has one,
+// 4 bits of version, 12 free bits, 2 bits of variant, and 62 free bits.
+
+/// The position of the time, in Unix milliseconds.
+const TIME_SHIFT: u32 = 80;
+/// All bits after the time.
+const AFTER_TIME_MASK: u128 = (1 << TIME_SHIFT) - 1;
+/// The position of the version.
+const VERSION_SHIFT: u32 = 76;
+/// The two bits of the variant.
+const VARIANT_MASK: u128 = 0b11 << 62;
+/// The value of those bits in a standard UUID.
+const VARIANT: u128 = 0b10 << 62;
+/// The bits that [`uuid_v8`] overwrites: the version, the variant and the last byte.
+const V8_MASK: u128 = (0xf << VERSION_SHIFT) | VARIANT_MASK | 0xff;
+
+// The one-byte tags of UUIDv8s.
+const IMPORT_V8_TAG: u8 = b'i';
+const VISITOR_V8_TAG: u8 = b'v';
+const PROVIDER_V8_TAG: u8 = b'p';
+const WEBHOOK_V8_TAG: u8 = b'w';
+const APP_V8_TAG: u8 = b'a';
+
+/// A UUIDv7: the time, and the lowest 74 bits of `random`.
 pub(crate) const fn uuid_v7(unix_ms: u64, random: u128) -> u128 {
-    let ms = (unix_ms as u128) << 80;
+    let time = (unix_ms as u128) << TIME_SHIFT;
+    // These are the RFC's names for the 12 and the 62 free bits.
     let rand_a = (random & 0xfff) << 64;
     let rand_b = (random >> 12) & 0x3fff_ffff_ffff_ffff;
-    ms | (0x7 << 76) | rand_a | (0x2 << 62) | rand_b
+    time | (0x7 << VERSION_SHIFT) | rand_a | VARIANT | rand_b
 }
 
-/// A UUIDv8 (RFC 9562) of a hash, whose last byte says what it identifies. Generated IDs are
-/// UUIDv7, so none is mistaken for one of these.
-const fn uuid_v8(hash: u128, kind: u8) -> u128 {
-    (hash & !V8_MASK) | (0x8 << 76) | (0x2 << 62) | kind as u128
+/// Makes a UUIDv8 of `bits`, whose last byte is a tag that says what it identifies. The version
+/// keeps a UUIDv7 that happens to end in the same byte from being mistaken for it.
+const fn uuid_v8(bits: u128, tag: u8) -> u128 {
+    (bits & !V8_MASK) | (0x8 << VERSION_SHIFT) | VARIANT | tag as u128
 }
 
-/// The bits that [`uuid_v8`] doesn't take from the hash.
-const V8_MASK: u128 = (0xf << 76) | (0x3 << 62) | 0xff;
-
-/// The bits of a visitor's ID that depend on their address.
-const HOST_MASK: u128 = 0xffff_ffff << 8;
-
-const fn is_uuid_v8(bits: u128, kind: u8) -> bool {
-    bits & V8_MASK == uuid_v8(0, kind)
+/// Whether an ID was made by [`uuid_v8`] with this tag.
+const fn is_uuid_v8(bits: u128, tag: u8) -> bool {
+    bits & V8_MASK == uuid_v8(0, tag)
 }
 
-/// The milliseconds in a UUIDv7.
-const fn uuid_v7_ms(bits: u128) -> u64 {
-    (bits >> 80) as u64
+/// The time at the start of an ID, in Unix milliseconds.
+const fn time_ms(bits: u128) -> u64 {
+    (bits >> TIME_SHIFT) as u64
 }
 
 impl Mid {
-    /// An ID that is derived from an idempotency key holds the start of a period of this length,
-    /// instead of the time at which its message was sent.
+    /// The length of the periods for IDs that the HTTP API derives from an idempotency key. A retry
+    /// must get the same ID, so such an ID holds the start of a period instead of the exact time.
     pub const KEYED_PERIOD_MS: u64 = 10 * 60 * 1000;
 
-    /// The ID of a message that the servers are to send at `unix_ms`. Unlike others, it is stored long before its time.
+    /// The ID of a message that the servers are to send at `unix_ms`. Unlike other IDs, it is
+    /// stored long before the time that it holds.
     pub const fn scheduled(unix_ms: u64, random: u128) -> Self {
-        Self((uuid_v7(unix_ms, random) & !(u32::MAX as u128)) | SCHEDULED_TAG as u128)
+        Self(with_tag(uuid_v7(unix_ms, random), SCHEDULED_TAG))
     }
 
     /// Whether it was made by [`Self::scheduled`].
     pub const fn is_scheduled(self) -> bool {
-        self.0 as u32 == SCHEDULED_TAG
+        has_tag(self.0, SCHEDULED_TAG)
     }
 
-    /// A message id at `unix_ms` on the server's clock; `random` gives its other bits.
+    /// A new ID with the time `unix_ms`, which is by the server's clock.
     pub const fn at(unix_ms: u64, random: u128) -> Self {
         Self(uuid_v7(unix_ms, random))
     }
 
-    /// Unix milliseconds written in the id.
+    /// The time that the ID holds, in Unix milliseconds.
     pub const fn unix_ms(self) -> u64 {
-        uuid_v7_ms(self.0)
+        time_ms(self.0)
     }
 }
 
@@ -263,61 +320,66 @@ impl Origin {
         Self(uuid_v7(unix_ms, random))
     }
 
-    /// The origin of a new import log. It sorts after those of all runs, so that work which goes
-    /// through the logs in order gets to new messages first.
+    /// The origin of a new log for imported history. It sorts after the origins of all runs, so
+    /// that work which goes through the logs in order gets to new messages first.
     pub const fn of_import(random: u128) -> Self {
-        Self(uuid_v8(random | 0xff << 120, b'i'))
+        let highest_first_byte: u128 = 0xff << 120;
+        Self(uuid_v8(highest_first_byte | random, IMPORT_V8_TAG))
     }
 
     /// Whether it was made by [`Self::of_import`].
     pub const fn is_import(self) -> bool {
-        is_uuid_v8(self.0, b'i')
+        is_uuid_v8(self.0, IMPORT_V8_TAG)
     }
 }
 
-/// The last four bytes of a guest account whose name can expire, which spell `free`. Older accounts
-/// have random bytes there, so one in four billion is mistaken for a newer one.
-const GUEST_TAG: u32 = 0x6672_6565;
-/// The last six bytes of an account that was created as an external member, which spell `extern`.
+/// The six-byte tag of an account that was created as an external member, which spells `extern`.
 const EXTERNAL_TAG: u128 = 0x6578_7465_726e;
+/// The last six bytes of an ID, which hold [`EXTERNAL_TAG`].
+const EXTERNAL_TAG_MASK: u128 = 0xffff_ffff_ffff;
+/// The bits of a visitor's ID that depend on their address: the four bytes before the tag.
+const HOST_MASK: u128 = 0xffff_ffff << 8;
 
 impl AccountId {
-    /// A new account, as the first release made it.
+    /// A new account without a tag, as the first release made all accounts.
     pub const fn at(unix_ms: u64, random: u128) -> Self {
         Self(uuid_v7(unix_ms, random))
     }
 
-    /// A new guest account, whose name is released after a long absence.
+    /// A new guest account, which has no password at first. A guest's name is released after a long
+    /// absence.
     pub const fn of_guest(unix_ms: u64, random: u128) -> Self {
-        let last = u32::MAX as u128;
-        Self((uuid_v7(unix_ms, random) & !last) | GUEST_TAG as u128)
+        Self(with_tag(uuid_v7(unix_ms, random), GUEST_TAG))
     }
 
-    /// A new external member. Every server can tell from the ID, even one that has not heard of the account.
+    /// A new external member, who sees only their own rooms and the people in those. Every server
+    /// can tell that from the ID, even one that has not heard of the account.
     pub const fn of_external(unix_ms: u64, random: u128) -> Self {
-        Self((uuid_v7(unix_ms, random) & !(u64::MAX as u128 >> 16)) | EXTERNAL_TAG)
+        Self((uuid_v7(unix_ms, random) & !EXTERNAL_TAG_MASK) | EXTERNAL_TAG)
     }
 
     /// Whether it was made by [`Self::of_external`].
     pub const fn is_of_external(self) -> bool {
-        self.0 & (u64::MAX as u128 >> 16) == EXTERNAL_TAG
+        self.0 & EXTERNAL_TAG_MASK == EXTERNAL_TAG
     }
 
     /// Whether it was made by [`Self::of_guest`].
     pub const fn is_of_guest(self) -> bool {
-        self.0 & u32::MAX as u128 == GUEST_TAG as u128
+        has_tag(self.0, GUEST_TAG)
     }
 
-    /// A new visitor. The ID holds its time, and 32 bits of `host`, which is a hash of their address.
-    /// It stays the same if they register.
+    /// A new visitor: a user who connects through a gateway, such as IRC, without logging in. The
+    /// ID holds the time, and 32 bits of `host`, which is a hash of their address. A visitor who
+    /// registers keeps the ID.
     pub const fn of_visitor(unix_ms: u64, host: u128, random: u128) -> Self {
-        let random = random & ((1 << 80) - 1) & !HOST_MASK;
-        Self(uuid_v8(((unix_ms as u128) << 80) | random | (host & HOST_MASK), b'v'))
+        let time = (unix_ms as u128) << TIME_SHIFT;
+        let random = random & AFTER_TIME_MASK & !HOST_MASK;
+        Self(uuid_v8(time | random | (host & HOST_MASK), VISITOR_V8_TAG))
     }
 
     /// Whether it was made by [`Self::of_visitor`].
     pub const fn is_of_visitor(self) -> bool {
-        is_uuid_v8(self.0, b'v')
+        is_uuid_v8(self.0, VISITOR_V8_TAG)
     }
 
     /// The bits from which the user's host name is derived. Visitors from one address share them.
@@ -326,45 +388,48 @@ impl AccountId {
         if self.is_of_visitor() { self.0 & HOST_MASK } else { self.0 }
     }
 
-    /// The placeholder for a user of another chat. It claims no name, and nobody can log in to it.
+    /// The imported identity of `user` of the chat `source`. It claims no name, and nobody can log
+    /// in to it.
     pub fn imported(source: &str, user: &str) -> Self {
         let hash = blake3::derive_key("chatty imported user", &super::to_bytes(&(source, user)));
-        Self(uuid_v8(super::first_sixteen(&hash.into()), b'i'))
+        Self(uuid_v8(super::first_sixteen(&hash.into()), IMPORT_V8_TAG))
     }
 
     /// Whether it was made by [`Self::imported`].
     pub const fn is_imported(self) -> bool {
-        is_uuid_v8(self.0, b'i')
+        is_uuid_v8(self.0, IMPORT_V8_TAG)
     }
 
-    /// The account that a user of the sign-on provider gets. It has no time, so every server derives the same.
+    /// The account of a user of the single sign-on provider, derived from a `hash` that identifies
+    /// them. The ID holds no time, so every server derives the same one.
     pub const fn of_provider(hash: u128) -> Self {
-        Self(uuid_v8(hash & ((1 << 80) - 1), b'p'))
+        Self(uuid_v8(hash & AFTER_TIME_MASK, PROVIDER_V8_TAG))
     }
 
     /// Whether it was made by [`Self::of_provider`].
     pub const fn is_of_provider(self) -> bool {
-        is_uuid_v8(self.0, b'p')
+        is_uuid_v8(self.0, PROVIDER_V8_TAG)
     }
 
     /// The author of a webhook's messages. It claims no name, and nobody can log in to it.
     pub const fn of_webhook(hash: u128) -> Self {
-        Self(uuid_v8(hash, b'w'))
+        Self(uuid_v8(hash, WEBHOOK_V8_TAG))
     }
 
     /// Whether it was made by [`Self::of_webhook`].
     pub const fn is_webhook(self) -> bool {
-        is_uuid_v8(self.0, b'w')
+        is_uuid_v8(self.0, WEBHOOK_V8_TAG)
     }
 
-    /// A new app. The ID holds its time.
+    /// The account of a new app. The ID holds the time.
     pub const fn of_app(unix_ms: u64, random: u128) -> Self {
-        Self(uuid_v8(((unix_ms as u128) << 80) | (random & ((1 << 80) - 1)), b'a'))
+        let time = (unix_ms as u128) << TIME_SHIFT;
+        Self(uuid_v8(time | (random & AFTER_TIME_MASK), APP_V8_TAG))
     }
 
     /// Whether it was made by [`Self::of_app`].
     pub const fn is_app(self) -> bool {
-        is_uuid_v8(self.0, b'a')
+        is_uuid_v8(self.0, APP_V8_TAG)
     }
 
     /// Whether it is a webhook or an app.
@@ -372,24 +437,24 @@ impl AccountId {
         self.is_webhook() || self.is_app()
     }
 
-    /// When it was created, in Unix milliseconds.
+    /// When the account was created, in Unix milliseconds. This is meaningless for the IDs that
+    /// hold no time: those from [`Self::imported`], [`Self::of_provider`] and [`Self::of_webhook`].
     pub const fn made_ms(self) -> u64 {
-        uuid_v7_ms(self.0)
+        time_ms(self.0)
     }
 }
 
-/// Identifies a log: one run of a server and one shard of its rooms. The shard is 0 until rooms are
-/// sharded, beyond 64 servers.
+/// Identifies a log, which has the events of one run of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Log {
     /// The run of the server that made the events.
     pub origin: Origin,
-    /// The shard, 0 today.
+    /// Always 0. It is reserved for splitting the rooms into shards, beyond 64 servers.
     pub shard: u16,
 }
 
 impl Log {
-    /// Shard 0 of an origin.
+    /// The log of this run.
     pub const fn of(origin: Origin) -> Self {
         Self { origin, shard: 0 }
     }
@@ -406,20 +471,22 @@ impl fmt::Display for Log {
 /// read, so sums of these numbers cannot overflow.
 pub const SEQ_MAX: u64 = 1 << 48;
 
-/// Identifies an event: the `seq`-th of its log, counted from 1 without holes.
+/// Identifies an event by its log and its number in that log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct EventId {
     /// The event's log.
     pub log: Log,
-    /// Position in the log, from 1.
+    /// The event's number in its log. Numbers start at 1 and have no gaps.
     pub seq: u64,
 }
 
-/// A server's name in the configuration, such as `s1`. It outlives disks: see [`Generation`].
+/// A server's name in the configuration, such as `s1`. A server keeps its name when its disk is
+/// replaced: see [`Generation`].
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String")]
 pub struct ServerName(String);
 
+// The released name of this type.
 #[doc(hidden)]
 pub use ServerName as Slot;
 
@@ -437,9 +504,9 @@ impl ServerName {
     /// Returns the name if it is invalid.
     pub fn new(name: impl Into<String>) -> Result<Self, String> {
         let name = name.into();
-        let fits = (1..=32).contains(&name.len())
+        let is_valid = (1..=32).contains(&name.len())
             && name.bytes().all(|b| matches!(b, b'a'..=b'z' | b'0'..=b'9' | b'-'));
-        if fits { Ok(Self(name)) } else { Err(name) }
+        if is_valid { Ok(Self(name)) } else { Err(name) }
     }
 
     /// The name.
@@ -454,10 +521,12 @@ impl fmt::Display for ServerName {
     }
 }
 
-/// How many certificates the authority had issued for a server name before this one. The holder of
-/// the highest generation owns the name, and all older ones are fenced permanently.
+/// The number of a certificate among those that the cluster's authority has issued for one server
+/// name, counted from 0. The server with the highest generation owns the name, and those with lower
+/// ones are fenced permanently.
 pub type Generation = u64;
 
+/// Declares a 64-bit ID.
 macro_rules! id64 {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
@@ -479,11 +548,13 @@ id64! {
     RequestId
 }
 id64! {
-    /// A write handed to the disk; answered by `Persisted`.
+    /// Identifies a write that the state machine has requested. The `Persisted` input that reports
+    /// its completion carries the same token.
     PersistToken
 }
 id64! {
-    /// A read handed to the disk; answered by `ReadDone`.
+    /// Identifies a read that the state machine has requested. The `ReadDone` input that has its
+    /// result carries the same token.
     ReadToken
 }
 

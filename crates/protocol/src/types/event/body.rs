@@ -1,4 +1,13 @@
-//! Event bodies.
+//! The bodies of events: one struct for each kind of event, and the enum [`Body`] of them all. The
+//! only other body is [`Change`](super::Change).
+//!
+//! A body is encoded with postcard, and decoding ignores any bytes after its last field. Later
+//! versions have used that to append data which older programs skip: the reason of a [`Leave`],
+//! whether a [`Kick`] is a ban, and the [`TrailingFields`] of a message.
+//!
+//! An *access change* is an event that changes who may read a private conversation, such as a kick.
+//! A message lists the latest ones that its server knew of. Other servers deliver it only once they
+//! have those events, so that a user who was removed doesn't receive it.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,15 +18,17 @@ use crate::types::vector::Vector;
 
 /// The maximum length of a message's text, in bytes.
 pub const TEXT_BYTES_MAX: usize = 16 * 1024;
-/// The maximum size of an event's body in bytes: a text plus the names around it.
+/// The maximum size of an event's body in bytes: the longest text, plus space for the other fields.
 pub const BODY_BYTES_MAX: usize = TEXT_BYTES_MAX + 1024;
 /// The maximum number of accounts that a message may mention.
 pub const MENTIONS_MAX: usize = 16;
-/// The maximum number of further accounts that it may mention through user groups.
+/// The maximum number of further accounts that a message may mention through user groups.
 pub const GROUP_MENTIONS_MAX: usize = 64;
 /// The maximum number of access changes that a message may depend on.
 pub const ACCESS_MAX: usize = 16;
 
+/// Declares the kinds of events. Each entry `NUMBER Name { fields }` becomes a struct `Name` whose
+/// `KIND` is that number, and a variant of [`Body`].
 macro_rules! bodies {
     ($($(#[doc = $doc:literal])+ $number:literal $name:ident {
         $($(#[$fdoc:meta])* $field:ident: $type:ty),* $(,)?
@@ -78,19 +89,20 @@ macro_rules! bodies {
     };
 }
 
+// The doc comment of each kind is copied into a table in `docs/reference/protocol.md`.
 bodies! {
     /// The first event of a server's log. Identifies the server, its disk and its previous run. It is written
     /// together with the run's first other event.
     1 Boot {
-        /// The disk.
+        /// The ID of the server's disk.
         server: ServerId,
         /// The server's name in the configuration.
         slot: ServerName,
-        /// The generation of its certificate.
+        /// The generation of the server's certificate.
         generation: Generation,
-        /// The previous run on this disk, and how much of its log the disk held at startup.
+        /// The previous run on this disk, and how many events of its log the disk held at startup.
         prev: Option<(Origin, u64)>,
-        /// Where it listens.
+        /// The address on which the server listens.
         addr: String,
     }
     /// A message in a room.
@@ -165,7 +177,7 @@ bodies! {
     /// A user has read direct messages up to this point. Delivery to a program is recorded under a separate ID,
     /// `RoomId::unattended`. Until the cluster's first `Change`, this also records read positions in rooms.
     11 Mark {
-        /// What was read.
+        /// For each log, the number of the event up to which the user has read.
         seen: Vector,
     }
     /// The room's retention limit changed.
@@ -182,7 +194,7 @@ bodies! {
     }
 }
 
-/// The kind and the bytes of an event's body.
+/// An event's body, ready to be written: the values of `Event::kind` and `Event::body`.
 #[doc(hidden)]
 pub struct EncodedBody(pub u16, pub Vec<u8>);
 
@@ -193,7 +205,8 @@ impl From<&Body> for EncodedBody {
 }
 
 impl Kick {
-    /// Encodes the kick that accompanies a ban. A flag follows its fields, which older programs ignore.
+    /// Encodes this kick as part of a ban. A `true` follows its fields, where older programs ignore
+    /// it.
     #[doc(hidden)]
     pub fn as_ban(&self) -> EncodedBody {
         EncodedBody(Self::KIND, crate::types::to_bytes(&(self, true)))
@@ -201,7 +214,8 @@ impl Kick {
 }
 
 impl Leave {
-    /// Encodes a leave with a reason. It follows the fields, where older programs ignore it.
+    /// Encodes this leave with a reason. Unless the reason is empty, it follows the fields, where
+    /// older programs ignore it.
     #[doc(hidden)]
     pub fn with_reason(&self, reason: &str) -> EncodedBody {
         let mut bytes = crate::types::to_bytes(self);
@@ -213,7 +227,8 @@ impl Leave {
 }
 
 impl super::Event {
-    /// The reason of a leave, which is empty if it has none.
+    /// The reason that the user gave for leaving, or an empty string. The event must be a
+    /// [`Leave`].
     #[doc(hidden)]
     pub fn leave_reason(&self) -> String {
         postcard::from_bytes::<(Leave, String)>(&self.body)
@@ -221,40 +236,46 @@ impl super::Event {
             .unwrap_or_default()
     }
 
-    /// Whether this is a kick that accompanies a ban. Older servers do not mark those.
+    /// Whether this event is a kick that is part of a ban. It is `false` for bans that older
+    /// servers wrote, because those don't record the difference.
     pub fn is_ban(&self) -> bool {
         self.kind == Kick::KIND
             && matches!(postcard::from_bytes::<(Kick, bool)>(&self.body), Ok((_, true)))
     }
 }
 
-/// Optional fields that follow those of a [`Msg`] or a [`Direct`]. Programs of the first release
-/// ignore trailing bytes, so messages grow at the end. Newer fields follow these, in
+/// The optional fields that follow a [`Msg`] or a [`Direct`] in an event's body. Programs of the
+/// first release ignore them. Still newer fields follow these, in
 /// [`MessageDetails`](crate::types::message::MessageDetails).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct TrailingFields {
-    /// The mentioned accounts, up to [`MENTIONS_MAX`] and the members of groups, as resolved by the accepting server.
+    /// The accounts that the text mentions, as resolved by the accepting server: up to
+    /// [`MENTIONS_MAX`] by name, and up to [`GROUP_MENTIONS_MAX`] more through user groups.
     pub mentions: Vec<AccountId>,
     /// For a direct message or one in a private room: the latest access changes known to the
     /// accepting server, up to [`ACCESS_MAX`]. A server withholds the message until it has all of
     /// them.
     pub access: Vec<EventId>,
-    /// Whether it is an ordinary message, an action or a notice.
+    /// Whether the message is an ordinary one, an action (`/me`) or a notice.
     pub manner: Manner,
 }
 
+// The released name of this type.
 #[doc(hidden)]
 pub use TrailingFields as Besides;
 
 impl TrailingFields {
-    /// The bytes appended to the [`Body`] in [`Event::body`](super::Event::body).
+    /// The bytes appended to the [`Body`] in [`Event::body`](super::Event::body). Fields at the end
+    /// that have their default value are left out, except for `mentions`.
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = crate::types::to_bytes(&self.mentions);
-        let is_plain = self.manner == Manner::Said;
-        if !(self.access.is_empty() && is_plain) {
+
+        // Fields are known only by their position, so a manner needs `access` before it.
+        let has_manner = self.manner != Manner::Said;
+        if !self.access.is_empty() || has_manner {
             bytes.extend(crate::types::to_bytes(&self.access));
         }
-        if !is_plain {
+        if has_manner {
             bytes.extend(crate::types::to_bytes(&self.manner));
         }
         bytes
@@ -265,11 +286,12 @@ impl TrailingFields {
         let Ok((mut mentions, rest)) = postcard::take_from_bytes::<Vec<AccountId>>(bytes) else {
             return Self::default();
         };
-
         mentions.truncate(MENTIONS_MAX + GROUP_MENTIONS_MAX);
+
         let (mut access, rest) =
             postcard::take_from_bytes::<Vec<EventId>>(rest).unwrap_or_default();
         access.truncate(ACCESS_MAX);
+
         // An unknown manner is treated as an ordinary message, whose text keeps its prefix.
         let manner = postcard::from_bytes(rest).unwrap_or_default();
         Self { mentions, access, manner }
@@ -289,15 +311,16 @@ mod tests {
         let trailing_fields =
             TrailingFields { mentions: vec![AccountId::new(7)], ..TrailingFields::default() };
         let plain = Event { body: body.encode(), ..event(1) };
-        let naming = Event { body: [body.encode(), trailing_fields.encode()].concat(), ..event(1) };
-        let newer = Event { body: [naming.body.clone(), vec![9, 9]].concat(), ..event(1) };
-        for event in [&plain, &naming, &newer] {
+        let mentioning =
+            Event { body: [body.encode(), trailing_fields.encode()].concat(), ..event(1) };
+        let newer = Event { body: [mentioning.body.clone(), vec![9, 9]].concat(), ..event(1) };
+        for event in [&plain, &mentioning, &newer] {
             assert_eq!(event.body().as_ref(), Some(&body));
         }
-        let read = [plain, naming.clone(), newer].map(|event| event.trailing_fields());
+        let read = [plain, mentioning.clone(), newer].map(|event| event.trailing_fields());
         assert_eq!(read, [TrailingFields::default(), trailing_fields.clone(), trailing_fields]);
         assert_eq!(
-            Event { kind: Topic::KIND, ..naming }.trailing_fields(),
+            Event { kind: Topic::KIND, ..mentioning }.trailing_fields(),
             TrailingFields::default()
         );
     }

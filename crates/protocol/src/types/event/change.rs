@@ -1,20 +1,26 @@
-//! Changes to state that features define.
+//! [`Change`], the one kind of event in which all newer features store their data.
+//!
+//! A change usually writes a register. The event's room, and the change's `feature` and `about`,
+//! together say which one. For example, a ban is written in its room, with the feature number of
+//! bans, and is about the banned account. Annotations and flags are changes too, but they are
+//! stored with their message instead of in a register.
 
 use serde::{Deserialize, Serialize};
 
-/// Changes a value that a feature stores about a room or a user. It carries its own merge rule, so
-/// a server can store and merge it without knowing the feature.
+/// The body of an event that changes a value which a feature stores. It carries its own merge rule,
+/// so a server can store and merge it without knowing the feature.
 ///
-/// Features write it with `RequestContext::change`. It is not a [`Body`](super::Body), because
-/// programs match that enum exhaustively. It is written only when all servers support it: see
-/// `Node::append_change`.
+/// Features write changes with the core's `RequestContext::change`. A change is written only when
+/// all servers support it: see `Node::append_change`. It is not a variant of [`Body`](super::Body),
+/// because programs match that released enum exhaustively.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Change {
-    /// The actor's name.
+    /// The name of the user who made the change.
     pub nick: String,
     /// The feature's number. It is stored on disk, so it must never be reused.
     pub feature: u16,
-    /// The subject within the event's room: an account id, a message id, or 0 for the room itself.
+    /// What the value is about, within the event's room: for example, the bits of an account's or a
+    /// message's ID, or 0 for the room itself.
     pub about: u128,
     /// Which of two changes to the same value wins.
     pub merge: Merge,
@@ -32,10 +38,15 @@ impl Change {
         crate::types::to_bytes(self)
     }
 
-    /// The feature number in an encoded change, or 0 (no feature) if it is malformed.
+    /// The feature number in an encoded change, read without decoding the rest. Returns 0, which no
+    /// feature has, if the bytes are malformed.
     #[doc(hidden)]
     pub fn feature_of(body: &[u8]) -> u16 {
-        postcard::take_from_bytes::<(&str, u16)>(body).map_or(0, |((_nick, feature), _)| feature)
+        // The tuple has the types of the first two fields.
+        match postcard::take_from_bytes::<(&str, u16)>(body) {
+            Ok(((_nick, feature), _rest)) => feature,
+            Err(_) => 0,
+        }
     }
 }
 
@@ -69,9 +80,9 @@ mod tests {
         // The on-disk encoding.
         assert_eq!(written.body, [3, b'a', b'n', b'n', 7, 9, 1, 3, 1, 2, 3]);
         assert_eq!([&written.body[..], &[9]].map(Change::feature_of), [7, 0]);
-        let other = Event { kind: Msg::KIND, ..written.clone() };
-        let cut = Event { body: written.body[..5].to_vec(), ..written };
-        assert_eq!((other.change(), cut.change()), (None, None));
+        let other_kind = Event { kind: Msg::KIND, ..written.clone() };
+        let truncated = Event { body: written.body[..5].to_vec(), ..written };
+        assert_eq!((other_kind.change(), truncated.change()), (None, None));
         assert!(Body::KINDS.iter().all(|(kind, _)| *kind != Change::KIND));
     }
 }

@@ -1,26 +1,27 @@
-//! Room-level settings: the retention policy and member roles.
+//! Two values that events record about a room: how long it keeps its messages ([`Retention`]), and
+//! which role a member has in it ([`Rank`]).
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The largest message count that a retention policy may specify. Computing the cutoff reads the
-/// keys of that many messages.
+/// The largest allowed value of [`Retention::messages`]. It is limited because a server reads the
+/// keys of that many messages to find the oldest one to keep.
 pub const KEEP_MESSAGES_MAX: u64 = 1_000_000;
 
-/// A room's retention policy. Zero means no limit.
+/// A room's retention policy. A message expires when it exceeds either limit.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
 pub struct Retention {
-    /// The maximum age in milliseconds.
+    /// The maximum age of a message in milliseconds, or 0 for no limit.
     pub age_ms: u64,
-    /// The maximum number of messages. The newest are retained.
+    /// How many of the newest messages are retained, or 0 for no limit.
     pub messages: u64,
 }
 
 impl Retention {
-    /// Whether everything is kept.
+    /// Whether the policy has no limit, so that no message expires.
     pub const fn is_for_ever(self) -> bool {
         self.age_ms == 0 && self.messages == 0
     }
