@@ -1,7 +1,9 @@
 //! Attachments: what a message says about its file.
 //!
-//! A file belongs to exactly one message, which is written first. The bytes travel separately, in
-//! [`Part`]s that can each be verified against the message.
+//! A file belongs to exactly one message, which is written first and holds only an [`Attachment`]:
+//! the file's name, size and hash. The bytes travel separately. They are cut into *pieces* of
+//! [`PIECE_BYTES`]. A *[part](Part)* is anything that is transferred as a unit: a piece, the list
+//! of the pieces' hashes, or the thumbnail. Each part can be verified against the attachment.
 //!
 //! - `file/hashes.rs`: hashing and verifying the parts
 //! - `file/name.rs`: making names harmless
@@ -21,7 +23,7 @@ pub use name::safe_name;
 
 /// The size of every piece of a file except the last, and the maximum size of any [`Part`].
 pub const PIECE_BYTES: usize = 512 * 1024;
-/// The size of the largest possible file, 8 GiB. Its [`Part::Hashes`] is as long as a piece.
+/// The size of the largest possible file, 8 GiB. The hashes of all its pieces just fit in one part.
 pub const FILE_BYTES_MAX: u64 = (PIECE_BYTES / size_of::<Hash>()) as u64 * PIECE_BYTES as u64;
 /// The maximum length of a media type.
 const MEDIA_TYPE_BYTES_MAX: usize = 64;
@@ -57,7 +59,7 @@ pub struct Thumbnail {
 }
 
 impl Thumbnail {
-    /// Describes this image. Returns `None` if it is too large.
+    /// The size and hash of a thumbnail with these bytes. `None` if it is larger than one part.
     pub fn of(image: &[u8]) -> Option<Self> {
         if image.len() > PIECE_BYTES {
             return None;
@@ -67,26 +69,27 @@ impl Thumbnail {
     }
 }
 
-/// The file of a message.
+/// The description of a file, as its message stores it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Attachment {
-    /// Its name, which is a [`safe_name`].
+    /// The file's name, which is a [`safe_name`].
     pub name: String,
-    /// Its size in bytes.
+    /// The file's size in bytes.
     pub size: u64,
-    /// Its media type according to the sender. Servers [`sniff`] the bytes instead.
+    /// The media type according to the sender. Servers don't trust it, and [`sniff`] the bytes.
     pub media_type: String,
-    /// Its BLAKE3 hash, as `b3sum` prints it.
+    /// The BLAKE3 hash of the whole file, as `b3sum` computes it.
     pub hash: Hash,
-    /// Its dimensions, if it is an image or a video.
+    /// The width and height, if the file is an image or a video.
     pub dimensions: Option<Dimensions>,
-    /// Its thumbnail.
+    /// The thumbnail, if the sender made one.
     pub thumbnail: Option<Thumbnail>,
 }
 
 impl Attachment {
-    /// Describes a file. `head` is its first [`SNIFF_BYTES`] or more.
+    /// Describes a file, without dimensions or a thumbnail. `head` is the start of the file: at
+    /// least [`SNIFF_BYTES`], unless the file is shorter.
     pub fn new(name: &str, size: u64, head: &[u8], hashes: &PieceHashes) -> Self {
         Self {
             name: safe_name(name),
@@ -98,7 +101,7 @@ impl Attachment {
         }
     }
 
-    /// Checks what a sender claims.
+    /// Checks the fields of an attachment that a client has sent.
     ///
     /// # Errors
     /// A field is malformed or exceeds its limit. The error says which.
@@ -129,7 +132,8 @@ impl Attachment {
     /// All parts, in the order in which they are best transferred.
     pub fn parts(&self) -> impl Iterator<Item = Part> + use<> {
         let pieces = (0..self.pieces()).map(Part::Piece);
-        [Part::Hashes].into_iter().chain(self.thumbnail.map(|_| Part::Thumbnail)).chain(pieces)
+        let thumbnail = self.thumbnail.map(|_| Part::Thumbnail);
+        [Part::Hashes].into_iter().chain(thumbnail).chain(pieces)
     }
 
     /// The length of a part, or `None` if the file has no such part.
@@ -145,19 +149,20 @@ impl Attachment {
         }
     }
 
-    /// The bytes that count towards storage limits.
+    /// The size of the file and its thumbnail together, which counts towards storage limits.
     pub fn stored_bytes(&self) -> u64 {
         self.size.saturating_add(self.thumbnail.map_or(0, |thumbnail| thumbnail.size.into()))
     }
 
-    /// The text of its message, which starts with a label for clients that don't know attachments.
-    /// Stored messages depend on the label's form, so it must never change.
+    /// The text of the file's message: a label such as `[file: deck.jpg, 1.2 MB]`, and then the
+    /// caption. The label is for clients that don't know attachments. [`Self::caption`] must find
+    /// it in stored messages, so its form must never change.
     pub fn text_with(&self, caption: &str) -> String {
         let space = if caption.is_empty() { "" } else { " " };
         format!("[file: {}, {}]{space}{caption}", self.name, format_size(self.size))
     }
 
-    /// The text of its message without the label.
+    /// The caption in the text of the file's message, which is the text without the label.
     pub fn caption<'a>(&self, text: &'a str) -> &'a str {
         let label = self.text_with("");
         let Some(rest) = text.strip_prefix(&label) else { return text };
@@ -182,31 +187,34 @@ pub const fn piece_offset(index: u32) -> u64 {
 
 /// A size in decimal units, such as `1.2 MB`.
 pub fn format_size(bytes: u64) -> String {
-    let mut unit: u64 = 1;
-    for name in ["B", "kB", "MB", "GB", "TB"] {
-        // Adding half a unit rounds to the nearest value.
-        let tenths = (bytes.saturating_mul(10).saturating_add(unit / 2)) / unit;
-        let whole = bytes.saturating_add(unit / 2) / unit;
+    let mut unit_bytes: u64 = 1;
+    for unit in ["B", "kB", "MB", "GB", "TB"] {
+        // Adding half a unit before dividing rounds to the nearest value.
+        let half_unit = unit_bytes / 2;
+        let tenths = bytes.saturating_mul(10).saturating_add(half_unit) / unit_bytes;
+        let whole = bytes.saturating_add(half_unit) / unit_bytes;
 
-        // Only numbers below 10 get a decimal place.
+        // Only numbers below 10 get a decimal place, and only if it isn't 0.
         if tenths < 100 && !tenths.is_multiple_of(10) {
-            return format!("{}.{} {name}", tenths / 10, tenths % 10);
+            return format!("{}.{} {unit}", tenths / 10, tenths % 10);
         }
-        if whole < 1000 || name == "TB" {
-            return format!("{whole} {name}");
+        if whole < 1000 || unit == "TB" {
+            return format!("{whole} {unit}");
         }
-        unit *= 1000;
+        unit_bytes *= 1000;
     }
+    // Not reached, because the loop always returns at the last unit.
     String::new()
 }
 
-/// A short name of a message's file, by which servers tell each other what they hold. Newer files
-/// have greater keys.
+/// A short ID of a message's file. Servers use it to tell each other which files they have. Newer
+/// files have greater keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct FileKey([u8; 16]);
 
 impl FileKey {
-    /// The key of this message's file: the 48-bit time of its ID, and a hash of its identity.
+    /// The key of this message's file: the 48-bit time in the message's ID, followed by 80 bits of
+    /// a hash of its identity.
     pub fn of(message: &Identity) -> Self {
         let hash = super::first_sixteen(&blake3::hash(&super::to_bytes(message)));
         let time_bits = u128::from(message.mid.unix_ms()) << 80;
@@ -215,17 +223,17 @@ impl FileKey {
     }
 }
 
-/// How far a file has got.
+/// How far a file's upload and replication have got.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum FileState {
-    /// No reachable server has all of it, and nobody is uploading it.
+    /// No reachable server has the whole file, and nobody is uploading it.
     Incomplete,
-    /// It is being uploaded.
+    /// The file is being uploaded.
     Uploading,
-    /// At least one reachable server has all of it on disk.
+    /// At least one reachable server has the whole file on disk.
     Stored,
-    /// Its message is replicated, and a quorum of servers has all of it on disk.
+    /// The file's message is replicated, and a majority of the servers have the whole file on disk.
     Replicated,
 }
 

@@ -1,8 +1,9 @@
 //! Profile photos and custom emoji: images that are small enough to travel in an event.
 //!
-//! The bytes stay in that event, on disk. The event's register (the replicated value that servers
-//! keep in memory) holds only a header. So an image is replicated, repaired and erased like any
-//! other write, without taking memory.
+//! Setting an image writes a `Change` event whose value is an [`ImageChange`]. The image's bytes
+//! stay in that event, on disk. The register, which servers keep in memory, holds only a small
+//! header with the image's [`digest`]. So an image is replicated, repaired and erased like any
+//! other write, without taking memory. Clients ask for an image by its [`ImageId`].
 
 use std::fmt;
 use std::str::FromStr;
@@ -28,19 +29,20 @@ pub const IMAGE_PIXELS_MAX: usize = 512;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ImageSubject {
-    /// This user.
+    /// The profile photo of this user.
     Photo(AccountId),
     /// The custom emoji whose name has this hash.
     Emoji(u128),
 }
 
-/// Identifies one version of an image. Its text form is safe in a URL.
+/// Identifies one version of an image. Its text form is safe in a URL: `photo-ACCOUNT-DIGEST` or
+/// `emoji-HASH-DIGEST`, with the numbers in hexadecimal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ImageId {
-    /// What it shows.
+    /// What the image shows.
     pub subject: ImageSubject,
-    /// The [`digest`] of its bytes.
+    /// The [`digest`] of the image's bytes.
     pub digest: u128,
 }
 
@@ -55,7 +57,7 @@ impl fmt::Display for ImageId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (kind, subject) = match self.subject {
             ImageSubject::Photo(account) => ("photo", account.bits()),
-            ImageSubject::Emoji(name) => ("emoji", name),
+            ImageSubject::Emoji(name_hash) => ("emoji", name_hash),
         };
         write!(f, "{kind}-{subject:x}-{:x}", self.digest)
     }
@@ -65,37 +67,40 @@ impl FromStr for ImageId {
     type Err = ();
 
     fn from_str(text: &str) -> Result<Self, ()> {
-        let number = |digits| u128::from_str_radix(digits, 16).map_err(drop);
+        let parse_hex = |digits| u128::from_str_radix(digits, 16).map_err(|_| ());
         let (subject, digest) = text.rsplit_once('-').ok_or(())?;
         let subject = match subject.split_once('-') {
-            Some(("photo", account)) => ImageSubject::Photo(AccountId::new(number(account)?)),
-            Some(("emoji", name)) => ImageSubject::Emoji(number(name)?),
+            Some(("photo", account)) => ImageSubject::Photo(AccountId::new(parse_hex(account)?)),
+            Some(("emoji", name_hash)) => ImageSubject::Emoji(parse_hex(name_hash)?),
             _ => return Err(()),
         };
-        Ok(Self::new(subject, number(digest)?))
+        Ok(Self::new(subject, parse_hex(digest)?))
     }
 }
 
-/// A hash of some bytes.
+/// The first 128 bits of the BLAKE3 hash of these bytes.
 pub fn digest(bytes: &[u8]) -> u128 {
     super::first_sixteen(&blake3::hash(bytes))
 }
 
-/// The value of an image's change. Both parts are empty if it removes the image.
+/// The value of a change that sets an image. If both fields are empty, the change removes the
+/// image.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
 #[doc(hidden)]
 pub struct ImageChange<'a> {
-    /// The value of its register.
+    /// The part that the register holds: the image's encoded digest, after the name for an emoji.
     #[serde(with = "serde_bytes", borrow)]
     #[doc(hidden)]
     pub header: &'a [u8],
+    /// The bytes of the image file.
     #[serde(with = "serde_bytes", borrow)]
     #[doc(hidden)]
     pub image: &'a [u8],
 }
 
 impl<'a> ImageChange<'a> {
-    /// Decodes a change's value, if its feature stores images.
+    /// Decodes the value of a change. Returns `None` if `feature` doesn't store images. A malformed
+    /// value counts as a removal.
     #[doc(hidden)]
     pub fn decode(feature: u16, value: &'a [u8]) -> Option<Self> {
         if !matches!(feature, PHOTO | CUSTOM_EMOJI) {
@@ -106,7 +111,7 @@ impl<'a> ImageChange<'a> {
 }
 
 impl Event {
-    /// The bytes of this image, if the event holds them intact.
+    /// The bytes of the image `id`. `None` unless this event holds an image with that digest.
     pub fn image(&self, id: ImageId) -> Option<Vec<u8>> {
         let change = self.change()?;
         let image = ImageChange::decode(change.feature, &change.value)?.image;
@@ -127,7 +132,8 @@ pub fn check_image(image: &[u8]) -> Result<(), Text> {
         ));
     }
 
-    // PNG, JPEG and GIF have an end marker. WebP's 8-byte header gives the length of the rest.
+    // PNG, JPEG and GIF have an end marker. WebP's 8-byte header ends with the length of the rest.
+    // `sniff` recognizes WebP only from 12 bytes on, so that header is there.
     let is_complete = match sniff(image) {
         Some("image/png") => image.ends_with(b"IEND\xae\x42\x60\x82"),
         Some("image/jpeg") => image.ends_with(&[0xff, 0xd9]),
@@ -135,8 +141,10 @@ pub fn check_image(image: &[u8]) -> Result<(), Text> {
         Some("image/webp") => image[4..8] == (image.len() as u32 - 8).to_le_bytes(),
         _ => return Err(text!("image-wrong-format", "use a PNG, JPEG, GIF or WebP image")),
     };
-    let size = imagesize::blob_size(image).ok();
-    let Some(size) = size.filter(|size| is_complete && size.width > 0 && size.height > 0) else {
+    let dimensions = imagesize::blob_size(image).ok();
+    let dimensions_if_intact =
+        dimensions.filter(|size| is_complete && size.width > 0 && size.height > 0);
+    let Some(size) = dimensions_if_intact else {
         return Err(text!("image-damaged", "the image is damaged or incomplete; save it again"));
     };
 
@@ -150,15 +158,18 @@ pub fn check_image(image: &[u8]) -> Result<(), Text> {
     Ok(())
 }
 
-/// A square GIF with this comment.
+/// A GIF for tests, which declares a width and height of `side` pixels. `comment` is embedded in
+/// it, to vary the file's bytes and size.
 #[cfg(any(test, feature = "kit"))]
 pub fn sample_gif(side: u16, comment: &[u8]) -> Vec<u8> {
     let side = side.to_le_bytes();
+    // The header, a palette of black and white, and the start of a comment.
     let mut gif = [b"GIF89a", &side[..], &side, b"\x80\0\0\0\0\0\xff\xff\xff!\xfe"].concat();
     for block in comment.chunks(255) {
         gif.push(block.len() as u8);
         gif.extend(block);
     }
+    // The end of the comment, a frame of one pixel, and the end marker.
     gif.extend(b"\0,\0\0\0\0\x01\0\x01\0\0\x02\x02D\x01\0;");
     gif
 }

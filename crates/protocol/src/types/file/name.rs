@@ -2,13 +2,15 @@
 
 use crate::types::strings::invisible::{is_invisible, is_layout_control};
 
-/// The maximum length of a name. File systems allow 255 bytes, which leaves space for a suffix.
+/// The maximum length of a name. It is below the 255 bytes that file systems allow, which leaves
+/// space for a suffix.
 const NAME_BYTES_MAX: usize = 200;
-/// A longer extension is not preserved when a name is shortened.
+/// The longest extension, including its dot, that is preserved when a name is shortened.
 const EXTENSION_BYTES_MAX: usize = 16;
 
-/// The last component of a path, without anything that could hide its extension, break a line, be
-/// taken for an option or a hidden file, or be refused by Windows. A safe name is returned unchanged.
+/// Makes a harmless file name from the last component of a path. It removes or replaces anything
+/// that could hide the extension, break a line, make the name look like an option or a hidden file,
+/// or be refused by Windows. A name that is already safe is returned unchanged.
 pub fn safe_name(path: &str) -> String {
     let base = path.rsplit(['/', '\\']).find(|part| !part.is_empty()).unwrap_or_default();
     let name: String = base.chars().filter_map(safe_char).collect();
@@ -17,7 +19,11 @@ pub fn safe_name(path: &str) -> String {
     let name = shortened(trimmed(&name));
     match trimmed(&name) {
         "" => "file".to_owned(),
-        name if is_device(name) => trimmed(&shortened(&format!("_{name}"))).to_owned(),
+        name if is_device(name) => {
+            // The prefix can make the name too long again.
+            let prefixed = format!("_{name}");
+            trimmed(&shortened(&prefixed)).to_owned()
+        }
         name => name.to_owned(),
     }
 }
@@ -25,8 +31,10 @@ pub fn safe_name(path: &str) -> String {
 /// What stands for a character in a safe name, or `None` if the character is left out.
 fn safe_char(c: char) -> Option<char> {
     match c {
+        // Windows doesn't allow these.
         '<' | '>' | ':' | '"' | '|' | '?' | '*' => Some('_'),
         c if c.is_whitespace() => Some(' '),
+        // Layout controls can reverse the text, so that `gpj.exe` looks like `exe.jpg`.
         c if c.is_control() || is_layout_control(c) => None,
         c => Some(c),
     }
@@ -44,13 +52,15 @@ fn shortened(name: &str) -> String {
     if name.len() <= NAME_BYTES_MAX {
         return name.to_owned();
     }
+
+    // A name without an extension, or with a very long one, is all stem.
     let dot = name.rfind('.').filter(|dot| name.len() - dot <= EXTENSION_BYTES_MAX);
     let (stem, extension) = name.split_at(dot.unwrap_or(name.len()));
     let end = stem.floor_char_boundary(NAME_BYTES_MAX - extension.len());
     format!("{}{extension}", &stem[..end])
 }
 
-/// Whether Windows takes the name for a device, whatever its extension.
+/// Whether Windows takes the name for a device, such as `NUL` or `COM1`, whatever its extension.
 fn is_device(name: &str) -> bool {
     let stem = name.split('.').next().unwrap_or_default().trim_end().to_ascii_uppercase();
     match stem.as_bytes() {
