@@ -1,45 +1,58 @@
 //! Hides from the Markdown parser what must not count as markup.
 //!
 //! The parser reads a *mask*: a copy of the text in which code, URLs and stray punctuation are
-//! overwritten byte for byte. An offset that it reports is therefore valid in the text too.
+//! overwritten byte for byte. An offset that it reports is therefore valid in the text too. For
+//! example:
+//!
+//! ```text
+//! text:  *see* `a_b` for 2*3
+//! mask:  *see* xxxxx for 2,3
+//! ```
+//!
+//! The texts here must be *sanitized* by `text::plain`. Otherwise [`spans`] would change their
+//! control characters, and the lengths of its spans would not add up to offsets in the text.
 
 use std::ops::Range;
 
 use crate::types::text::{MentionMatcher, Span, spans};
 
-/// Replaces each byte of code and URLs, which then count as words.
+/// Replaces each byte of code and URLs, so that the parser takes them for ordinary words.
 const WORD: u8 = b'x';
-/// Replaces punctuation that would have a meaning.
+/// Replaces punctuation that the parser would take for markup. A comma means nothing in Markdown.
 const INERT: u8 = b',';
+/// A run of at least this many backticks is a fence, which can open a code block.
+const FENCE_LEN: usize = 3;
 
-/// The mask of a sanitized text. It has the same length, and every byte that it keeps is at the same offset.
+/// The mask of a sanitized text.
 pub(super) fn of(text: &str) -> String {
     let mut mask = text.as_bytes().to_vec();
     for range in code_and_urls(text) {
         mask.get_mut(range).unwrap_or_default().fill(WORD);
     }
 
-    // The mask is still valid UTF-8, because only whole characters were replaced.
-    let text = String::from_utf8(mask.clone()).unwrap_or_default();
-    let mut at = 0;
-    while let Some(c) = text[at..].chars().next() {
+    // The punctuation is judged in a copy, in which only code and URLs are overwritten. That is
+    // still valid UTF-8, because only whole characters were replaced.
+    let prose = String::from_utf8(mask.clone()).unwrap_or_default();
+    let mut run_start = 0;
+    while let Some(c) = prose[run_start..].chars().next() {
         // Each step handles a whole run of one character, such as `**`.
-        let end = text.len() - text[at..].trim_start_matches(c).len();
-        let is_inert = match c {
+        let after_run = prose[run_start..].trim_start_matches(c);
+        let run_end = prose.len() - after_run.len();
+        let must_hide = match c {
             // HTML, entities, images and unmatched backticks.
             '<' | '&' | '!' | '`' => true,
             '*' | '_' | '~' => {
-                let before = text[..at].chars().next_back();
-                let after = text[end..].chars().next();
-                !is_delimiter(&text[at..end], before, after)
+                let before = prose[..run_start].chars().next_back();
+                let after = after_run.chars().next();
+                !is_delimiter(&prose[run_start..run_end], before, after)
             }
             _ => false,
         };
 
-        if is_inert {
-            mask[at..end].fill(INERT);
+        if must_hide {
+            mask[run_start..run_end].fill(INERT);
         }
-        at = end;
+        run_start = run_end;
     }
     String::from_utf8(mask).unwrap_or_default()
 }
@@ -64,17 +77,27 @@ fn is_delimiter(run: &str, before: Option<char>, after: Option<char>) -> bool {
     }
 }
 
-/// Each code block of a sanitized text: what follows its opening fence, and its other lines.
-pub(super) fn code_blocks(text: &str) -> impl Iterator<Item = (&str, &str)> {
+/// A code block as it was typed, without its fences.
+pub(super) struct CodeBlock<'a> {
+    /// The rest of the opening fence's line, trimmed. It usually names a language, or is empty.
+    pub(super) tag: &'a str,
+    /// The lines after that.
+    pub(super) body: &'a str,
+}
+
+/// The code blocks of a sanitized text, in order.
+pub(super) fn code_blocks(text: &str) -> impl Iterator<Item = CodeBlock<'_>> {
     code_and_urls(text).into_iter().filter_map(|range| {
-        let (tag, rest) = text.get(range)?.trim_matches('`').split_once('\n')?;
-        Some((tag.trim(), rest))
+        // URLs and inline code have no line break, so this skips them.
+        let (tag, body) = text.get(range)?.trim_matches('`').split_once('\n')?;
+        Some(CodeBlock { tag: tag.trim(), body })
     })
 }
 
-/// Where [`spans`] finds code, with its backticks, and URLs.
+/// The byte ranges of the code, including its backticks, and of the URLs that [`spans`] finds.
 fn code_and_urls(text: &str) -> Vec<Range<usize>> {
     let mut ranges = Vec::new();
+    // Spans don't have offsets, so `at` follows them through the text.
     let mut at = 0;
     for span in spans(text, &MentionMatcher::default()) {
         match &span {
@@ -84,6 +107,7 @@ fn code_and_urls(text: &str) -> Vec<Range<usize>> {
                 at += url.len();
             }
             Span::Code(_) | Span::Block(_) => {
+                // The span lacks the backticks, so its length doesn't say where the code ends.
                 let Some(code) = code_from(text, at) else { break };
                 // The line break after a block is in no span.
                 let has_break =
@@ -98,11 +122,10 @@ fn code_and_urls(text: &str) -> Vec<Range<usize>> {
 
 /// The range of the first inline code or code block from `at` on, including its backticks.
 fn code_from(text: &str, at: usize) -> Option<Range<usize>> {
-    const FENCE: usize = 3;
     let opening = backticks_from(text, at)?;
     let mut closing = backticks_from(text, opening.end)?;
     // The two runs must be equally long, except that any fence closes any other.
-    while closing.len().min(FENCE) != opening.len().min(FENCE) {
+    while closing.len().min(FENCE_LEN) != opening.len().min(FENCE_LEN) {
         closing = backticks_from(text, closing.end)?;
     }
     Some(opening.start..closing.end)

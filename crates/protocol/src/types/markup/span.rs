@@ -1,5 +1,8 @@
-//! [`TextSpan`], the tree that the markup parser produces and that clients display. It converts to
-//! and from the flat [`Span`], which has no styles.
+//! [`TextSpan`], the tree that the markup parser produces and that clients display.
+//!
+//! For example, `**hi** all` becomes a `Bold` span that contains the `Text` "hi", followed by the
+//! `Text` " all". This file also turns a tree back into plain text, and converts to and from
+//! [`Span`]. That is the flat type without styles, which the released API uses.
 
 use serde::Serialize;
 
@@ -80,7 +83,7 @@ pub enum Alignment {
 }
 
 impl TextSpan {
-    /// Whether it starts and ends a line.
+    /// Whether the span is a block, which stands on lines of its own.
     pub const fn is_block(&self) -> bool {
         matches!(
             self,
@@ -92,12 +95,13 @@ impl TextSpan {
         )
     }
 
-    /// The text of these spans without styles. Quotes and lists keep their marks, and a link's target follows its
-    /// label in parentheses.
+    /// The text of these spans without styles. Quotes and lists keep their `>`, bullets and
+    /// numbers, and a link's target follows its label in parentheses.
     pub fn plain_text(spans: &[Self]) -> String {
         let mut plain = String::new();
         let mut is_after_block = false;
         for span in spans {
+            // No span holds the line breaks around a block, so they are added here.
             if (span.is_block() || is_after_block) && !plain.is_empty() {
                 plain.push('\n');
             }
@@ -107,7 +111,8 @@ impl TextSpan {
         plain
     }
 
-    /// Its text without styles, for front ends that don't know this kind of span.
+    /// The text of this one span without styles, as in [`Self::plain_text`]. A front end can show
+    /// it if it doesn't know this kind of span.
     pub fn to_plain(&self) -> String {
         match self {
             Self::Text(text) | Self::Link(text) | Self::Mention(text) => text.clone(),
@@ -140,6 +145,7 @@ fn plain_table(rows: &[Vec<Vec<TextSpan>>]) -> String {
 fn plain_list(start: Option<u32>, items: &[Vec<TextSpan>]) -> String {
     let mut lines = Vec::with_capacity(items.len());
     for (index, item) in (0_u64..).zip(items) {
+        // An item's further lines are indented.
         let text = TextSpan::plain_text(item).replace('\n', "\n  ");
         lines.push(match start {
             Some(start) => format!("{}. {text}", u64::from(start) + index),
@@ -166,7 +172,8 @@ impl From<TextSpan> for Span {
     fn from(span: TextSpan) -> Self {
         match span {
             TextSpan::Text(text) => Self::Text(text),
-            // Released programs open a link as it stands, so it must be a complete URL.
+            // Released programs open a link as it stands. One without a scheme, such as
+            // `www.example.org`, therefore becomes plain text.
             TextSpan::Link(text) if url_of(&text) != text => Self::Text(text),
             TextSpan::Link(text) => Self::Link(text),
             TextSpan::Mention(text) => Self::Name(text),

@@ -1,22 +1,34 @@
-//! Tables, as in GitHub's Markdown: a header, a row of dashes, and the rows, with `|` between their cells.
+//! Parses tables in a message's text. A Markdown table is written as on GitHub:
+//!
+//! ```text
+//! | Test  | Failed |
+//! |-------|-------:|
+//! | login |      3 |
+//! ```
+//!
+//! A *flattened* table has only the rows, as in `login | 3`, and no row of dashes. Webhooks and
+//! imports write Slack's table blocks in that form.
+//!
+//! Each [`Line`] comes with its mask, a copy in which code and URLs are overwritten. The `|`
+//! between cells are looked for in the mask, so that one in code doesn't split a cell.
 
 use super::{Alignment, TextSpan};
-use super::{Line, Tables, inline, mask};
+use super::{Line, ParsedBlock, Tables, mask, parse_paragraph};
 
 /// Wider tables stay as typed.
 const COLUMNS_MAX: usize = 32;
 
-/// The table that starts these lines, and how many it takes.
-pub(super) fn parse(lines: &[Line<'_>], tables: Tables) -> Option<(TextSpan, usize)> {
+/// Parses the table at the start of these lines, if there is one in a form that `tables` allows.
+pub(super) fn parse(lines: &[Line<'_>], tables: Tables) -> Option<ParsedBlock> {
     match tables {
         Tables::None => None,
-        Tables::Markdown => markdown(lines),
-        Tables::Flattened => markdown(lines).or_else(|| flattened(lines)),
+        Tables::Markdown => parse_markdown(lines),
+        Tables::Flattened => parse_markdown(lines).or_else(|| parse_flattened(lines)),
     }
 }
 
 /// Parses a Markdown table. It ends before a row with too many cells, so that no text is lost.
-fn markdown(lines: &[Line<'_>]) -> Option<(TextSpan, usize)> {
+fn parse_markdown(lines: &[Line<'_>]) -> Option<ParsedBlock> {
     let [header, dashes, rest @ ..] = lines else { return None };
     let columns: Vec<Alignment> =
         inner_cells(dashes)?.into_iter().map(alignment).collect::<Option<_>>()?;
@@ -26,24 +38,29 @@ fn markdown(lines: &[Line<'_>]) -> Option<(TextSpan, usize)> {
     rows.extend(rest.iter().map_while(inner_cells).take_while(|row| row.len() <= columns.len()));
 
     // The row of dashes takes a line too.
-    Some((table(columns, &rows), rows.len() + 1))
+    let line_count = rows.len() + 1;
+    Some(ParsedBlock { span: table_span(columns, &rows), line_count })
 }
 
-/// Parses a table without a row of dashes: two or more lines with the same number of cells, and
-/// with a space before each `|`.
-fn flattened(lines: &[Line<'_>]) -> Option<(TextSpan, usize)> {
-    let width = cells(lines.first()?)?.len();
+/// Parses a flattened table: two or more lines with the same number of cells, and with a space
+/// before each `|`.
+fn parse_flattened(lines: &[Line<'_>]) -> Option<ParsedBlock> {
+    let column_count = split_cells(lines.first()?)?.len();
     let is_row = |row: &Vec<&str>| {
-        row.len() == width && row.iter().rev().skip(1).all(|cell| cell.ends_with(' '))
+        let mut all_but_last = row.iter().rev().skip(1);
+        row.len() == column_count && all_but_last.all(|cell| cell.ends_with(' '))
     };
-    let rows: Vec<Vec<&str>> = lines.iter().map_while(cells).take_while(is_row).collect();
+    let rows: Vec<Vec<&str>> = lines.iter().map_while(split_cells).take_while(is_row).collect();
     if rows.len() < 2 {
         return None;
     }
-    Some((table(vec![Alignment::Start; width], &rows), rows.len()))
+
+    let columns = vec![Alignment::Start; column_count];
+    Some(ParsedBlock { span: table_span(columns, &rows), line_count: rows.len() })
 }
 
-fn table(columns: Vec<Alignment>, rows: &[Vec<&str>]) -> TextSpan {
+/// Builds a table from the text of its cells.
+fn table_span(columns: Vec<Alignment>, rows: &[Vec<&str>]) -> TextSpan {
     let mut parsed_rows = Vec::with_capacity(rows.len());
     for row in rows {
         parsed_rows.push(row.iter().copied().map(cell_spans).collect());
@@ -54,30 +71,33 @@ fn table(columns: Vec<Alignment>, rows: &[Vec<&str>]) -> TextSpan {
 /// Parses the emphasis and the links in one cell.
 fn cell_spans(typed: &str) -> Vec<TextSpan> {
     let text = typed.trim().replace("\\|", "|");
-    inline(&[Line { text: &text, mask: &mask::of(&text) }])
+    parse_paragraph(&[Line { text: &text, mask: &mask::of(&text) }])
 }
 
 /// Splits a line at each `|` that is neither escaped nor in code. `None` if it can't be a row.
-fn cells<'a>(line: &Line<'a>) -> Option<Vec<&'a str>> {
+fn split_cells<'a>(line: &Line<'a>) -> Option<Vec<&'a str>> {
     let mut cells = Vec::new();
     let mut start = 0;
     for (at, _) in line.mask.match_indices('|') {
-        if !line.text.get(..at)?.ends_with('\\') {
+        let is_escaped = line.text.get(..at)?.ends_with('\\');
+        if !is_escaped {
             cells.push(line.text.get(start..at)?);
             start = at + 1;
         }
     }
     cells.push(line.text.get(start..)?);
 
-    // There may be an empty cell on either side.
+    // A `|` at the start or the end of the line adds an empty cell, hence the 2 extra ones.
     let has_valid_width = (2..=COLUMNS_MAX + 2).contains(&cells.len());
+    // Only a code block can put a line break inside a `Line`.
     let has_code_block = line.text.contains('\n');
     (has_valid_width && !has_code_block).then_some(cells)
 }
 
-/// The cells of a row that may start and end with `|`.
+/// The cells of a Markdown row, without the blank ones before a leading and after a trailing `|`.
+/// `None` if the line can't be a row.
 fn inner_cells<'a>(line: &Line<'a>) -> Option<Vec<&'a str>> {
-    let mut cells = cells(line)?;
+    let mut cells = split_cells(line)?;
     cells.pop_if(|last| last.trim().is_empty());
     if cells.first()?.trim().is_empty() {
         cells.remove(0);
@@ -85,7 +105,7 @@ fn inner_cells<'a>(line: &Line<'a>) -> Option<Vec<&'a str>> {
     (!cells.is_empty()).then_some(cells)
 }
 
-/// Parses a cell in the row of dashes, such as `:--:`.
+/// Parses a cell in the row of dashes, such as `:--:`. `None` if the cell is anything else.
 fn alignment(cell: &str) -> Option<Alignment> {
     let cell = cell.trim();
     let dashes = cell.trim_matches(':');
