@@ -1,7 +1,17 @@
-//! An app's blocks as clients draw them. The gateway makes them from Slack's JSON, which only it reads.
+//! The blocks that an app shows in a message or a view, in the form in which clients draw them.
 //!
-//! Like [`content`](super::content), these types are not part of the public API, so that every `match` can be exhaustive.
-//! A client that can't decode a later version's layout shows the message's text.
+//! Apps describe their interface in the JSON of Slack's Block Kit. The server's gateway converts
+//! that to a [`Layout`], so clients never read the JSON. A layout consists of [`Part`]s, a part of
+//! [`Block`]s, and a block may have [`Control`]s, such as buttons, menus and text fields. A *view*
+//! is a layout outside a message: a modal dialog, or an app's own page (its App Home).
+//!
+//! What a user has entered in a control is a list of strings, the control's *values*. This module
+//! also checks those: [`Control::allows`] says whether the control can hold them at all, and
+//! [`Control::is_complete`] whether they are ready to be submitted.
+//!
+//! Like [`content`](super::content), these types are not part of the public API, so that every
+//! `match` can be exhaustive. A client that can't decode a later version's layout shows the
+//! message's text.
 
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
@@ -10,18 +20,18 @@ use super::id::{AccountId, RoomId};
 
 /// The most characters in a text field, as in Slack.
 pub const INPUT_CHARS_MAX: usize = 3000;
-/// The most values of one control.
+/// The most values that a user can choose in one control.
 pub const VALUES_MAX: usize = 100;
 
 /// What a message or a view shows.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Layout {
     pub parts: Vec<Part>,
-    /// The JSON that it was made from, compressed. That of a modal or an App Home is also encrypted.
+    /// The app's JSON that the layout was made from, compressed. For a view, it is also encrypted.
     pub source: ByteBuf,
 }
 
-/// Blocks that belong together.
+/// A group of blocks: the main blocks of a message or a view, or those of one Slack attachment.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Part {
     /// The colour of the bar beside an attachment, as `0xRRGGBB`.
@@ -29,24 +39,29 @@ pub struct Part {
     pub blocks: Vec<Block>,
 }
 
-/// The texts of sections and contexts are Markdown. All others are plain.
+/// One block of a layout. The variants have the names of Slack's block types. The texts of sections
+/// and contexts are Markdown, and all other texts are plain.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Block {
     Header(String),
+    /// A paragraph, optionally with short texts in columns (`fields`) and a control beside it.
     Section {
         text: String,
         fields: Vec<String>,
         accessory: Option<Control>,
     },
+    /// A line of secondary text.
     Context(String),
     Divider,
+    /// A row of controls.
     Actions(Vec<Control>),
+    /// A labelled field of a form.
     Input {
         label: String,
         hint: String,
         control: Control,
     },
-    /// It has Slack's name for the type.
+    /// A block that chatty can't show. The string is Slack's name for its type.
     Unsupported(String),
 }
 
@@ -54,35 +69,46 @@ pub enum Block {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Control {
     pub kind: ControlKind,
-    /// Where it is in the source, as a JSON pointer.
+    /// Where the control is in [`Layout::source`], as a JSON pointer.
     pub path: String,
+    /// The app's ID for the block that contains the control.
     pub block_id: String,
+    /// The app's ID for the control within its block.
     pub action_id: String,
-    /// A button's text, or else a placeholder. An unsupported control has the name of its type here.
+    /// A button's text, or another control's placeholder. For an unsupported control, this is
+    /// Slack's name for its type.
     pub label: String,
-    /// Its options. A control for users or rooms has only the initial ones.
+    /// The options to choose from. A control for users or rooms lists only those that are chosen
+    /// initially.
     pub choices: Vec<Choice>,
+    /// The values that the control starts with.
     pub initial: Vec<String>,
-    /// The limits of a number, of a text's length, or of how many are chosen. They may be empty.
+    /// The lower limit as a decimal number, or empty for none. Depending on the kind, it limits a
+    /// number, a text's length, or how many options are chosen.
     pub min: String,
+    /// The upper limit, in the same form as `min`.
     pub max: String,
+    /// Whether a button is highlighted as the main action.
     pub is_primary: bool,
+    /// Whether a button is highlighted as a destructive action.
     pub is_dangerous: bool,
-    /// What the user must confirm first, unless it is empty.
+    /// A question that the user must confirm before the control acts. Empty if there is none.
     pub question: String,
-    /// The labels of the question's two buttons. They may be empty.
+    /// The label of the button that confirms `question`. It may be empty.
     pub accept_label: String,
+    /// The label of the button that declines `question`. It may be empty.
     pub decline_label: String,
     /// The web or mail address that a button opens instead of notifying the app.
     pub url: String,
-    /// Whether a form can only be submitted with a value in it.
+    /// Whether the control must have a value before its form can be submitted.
     pub is_required: bool,
-    /// Whether the app is notified of each use.
+    /// Whether the app is notified each time that the control is used.
     pub is_reported: bool,
-    /// Whether a control for rooms starts with the current one.
+    /// Whether a control for rooms starts with the current room chosen, if `initial` is empty.
     pub starts_here: bool,
 }
 
+// Where a variant has a doc comment, it gives the form of a value.
 /// What a control is, and so what its values are.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "ts", derive(ts_rs::TS))]
@@ -143,12 +169,14 @@ impl Layout {
         self.parts.iter().flat_map(|part| &part.blocks)
     }
 
-    /// Requests name a control by its position among these.
+    /// The controls of all blocks, in order. Requests identify a control by its index in this
+    /// order.
     pub fn controls(&self) -> impl Iterator<Item = &Control> {
         self.blocks().flat_map(Block::controls)
     }
 
-    /// The words of its controls, which a message's text lacks.
+    /// All texts and URLs that the controls show to a user. The message's own text doesn't contain
+    /// them.
     pub fn control_labels(&self) -> Vec<&str> {
         let mut labels = Vec::new();
         for control in self.controls() {
@@ -161,7 +189,8 @@ impl Layout {
         labels.into_iter().map(String::as_str).filter(|label| !label.is_empty()).collect()
     }
 
-    /// Whether there is a list of values for each control, which that control could have.
+    /// Whether `values` has one list for each of [`Self::controls`], and each control allows its
+    /// list.
     pub fn allows(&self, values: &[Vec<String>]) -> bool {
         self.controls().count() == values.len()
             && self.controls().zip(values).all(|(control, values)| control.allows(values))
@@ -170,19 +199,25 @@ impl Layout {
 
 /// Whether a text has digits where the pattern has zeros, and is otherwise the same.
 fn has_form(text: &str, pattern: &str) -> bool {
-    let matches =
-        |(byte, wanted): (u8, u8)| byte == wanted || (wanted == b'0' && byte.is_ascii_digit());
-    text.len() == pattern.len() && text.bytes().zip(pattern.bytes()).all(matches)
+    if text.len() != pattern.len() {
+        return false;
+    }
+    text.bytes().zip(pattern.bytes()).all(|(byte, wanted)| match wanted {
+        b'0' => byte.is_ascii_digit(),
+        _ => byte == wanted,
+    })
 }
 
 impl ControlKind {
+    /// Whether a control of this kind can have more than one value.
     pub const fn takes_several(self) -> bool {
         matches!(self, Self::MultiSelect | Self::Checkboxes | Self::Users | Self::Rooms)
     }
 }
 
 impl Control {
-    /// Whether a user could have entered these values, finished or not.
+    /// Whether a user could have entered these values in this control. They need not be
+    /// [complete](Self::is_complete).
     pub fn allows(&self, values: &[String]) -> bool {
         let count_max = if self.kind.takes_several() { VALUES_MAX } else { 1 };
         values.len() <= count_max && values.iter().all(|value| self.allows_value(value))
@@ -207,16 +242,22 @@ impl Control {
         }
     }
 
-    /// Whether a form can be submitted with these values, which the control allows.
+    /// Whether a form can be submitted with these values: a required control has one, and they are
+    /// within `min` and `max`. The caller must have checked them with [`Self::allows`].
     pub fn is_complete(&self, values: &[String]) -> bool {
         let Some(first) = values.first() else { return !self.is_required };
+
+        // The quantity that `min` and `max` limit.
         let amount = match self.kind {
+            // `allows` accepts any number, so a fraction in an integer field is only caught here.
             ControlKind::Integer if first.parse::<i128>().is_err() => return false,
             ControlKind::Integer | ControlKind::Decimal => first.parse().unwrap_or(0.0),
             kind if kind.takes_several() => values.len() as f64,
-            // Browsers count UTF-16 units.
+            // A text's length is counted in UTF-16 units, as browsers do.
             _ => first.encode_utf16().count() as f64,
         };
+
+        // An empty limit doesn't parse, and so doesn't apply.
         let is_below = self.min.parse().is_ok_and(|min: f64| amount < min);
         let is_above = self.max.parse().is_ok_and(|max: f64| amount > max);
         !is_below && !is_above

@@ -1,34 +1,39 @@
-//! Whom each `@name` in a text meant when it was written. Nicknames change hands later.
+//! Records whom each `@name` in a message meant when the message was written.
+//!
+//! A nickname can later pass to another user. So the server that accepts a message stores the
+//! account of each name with it, and `@ann` goes on meaning the same person.
 
 use serde::{Deserialize, Serialize};
 
 use super::id::AccountId;
 use super::strings::name::fold;
 
-/// The names after `@` in a text, each with its account. The accepting server records them.
+/// The names after `@` in a text, each with its account. This is either a complete list, which may
+/// be empty, or [`Self::UNRECORDED`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct MentionedUsers(Option<Vec<(String, AccountId)>>);
 
 impl MentionedUsers {
-    /// For a text without `@`, one from before 0.4.0, an imported one, and one that leaves no space for them.
+    /// Nothing was recorded. That is the case if the text has no `@`, is older than version 0.4.0,
+    /// was imported, or is so long that its event has no space for the list.
     pub const UNRECORDED: Self = Self(None);
 
-    /// The record of a text in which other names than these meant nobody.
+    /// A complete list. Any other `@name` in the text meant nobody.
     pub const fn new(users: Vec<(String, AccountId)>) -> Self {
         Self(Some(users))
     }
 
-    /// Whether names that are not listed are known to mean nobody.
+    /// Whether there is a list. If so, a name that is not in it is known to have meant nobody.
     pub const fn is_recorded(&self) -> bool {
         self.0.is_some()
     }
 
-    /// The names as they were typed, without `@`.
+    /// Each name as it was typed, without the `@`, and its account.
     pub fn iter(&self) -> impl Iterator<Item = (&str, AccountId)> {
         self.0.iter().flatten().map(|(name, account)| (name.as_str(), *account))
     }
 
-    /// The account that a name meant.
+    /// The account that `name` meant, ignoring case. `None` if the name is not listed.
     pub fn account(&self, name: &str) -> Option<AccountId> {
         let name = fold(name);
         self.iter().find(|(typed, _)| fold(typed) == name).map(|(_, account)| account)

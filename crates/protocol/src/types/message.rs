@@ -1,12 +1,18 @@
-//! What clients see of a message besides its text: what it replies to, its file, and its edit, deletion,
-//! reactions and replies.
+//! Everything that a message has besides its text: what it replies to, its file, and its edit,
+//! deletion, reactions and replies.
 //!
-//! A server sends each message with its current text and [`Annotations`], so clients that know
-//! nothing of edits still read correct history. Later changes arrive as [`MessageUpdate`]s. Each
-//! carries the message's whole current state, so a client never has to merge changes.
+//! - [`Extras`] are what a sender passes in with the text.
+//! - [`MessageDetails`] are what the message's event holds. `message/encoding.rs` has their bytes.
+//! - [`Annotations`] are what has happened to the message since it was sent.
 //!
-//! *Access changes* are the events that change who may read a room. Messages and annotations name
-//! those that they depend on, and a server withholds them until it has those events.
+//! The stored event never changes. When a server sends a message to a client, it rewrites a copy
+//! with the current text and annotations, so clients that know nothing of edits still read correct
+//! history. Later changes arrive as [`MessageUpdate`]s. Each carries the message's whole current
+//! state, so a client never has to merge changes.
+//!
+//! *Access changes* are the events that change who may read a room, such as a kick. Messages and
+//! annotations list those that they depend on. A server *withholds* them from its clients until it
+//! has those events, so that a user who was removed sees nothing that was written afterwards.
 
 mod encoding;
 
@@ -36,27 +42,30 @@ pub use encoding::EditTrailer;
 
 /// The maximum number of different emoji on a message.
 pub const EMOJI_PER_MESSAGE_MAX: usize = 20;
-/// How many users are named for each emoji.
+/// How many of the users who reacted with one emoji are listed by name.
 pub const REACTORS_NAMED: usize = 10;
 
-/// The kind of an event that carries a [`MessageUpdate`] through a server's delivery queues. Such an
-/// event has the key of its cause and the identity of its message. It is never stored.
+/// The `Event::kind` of an event that wraps a [`MessageUpdate`], so that the update can pass
+/// through a server's delivery queues like a message. Such an event is never stored. It has the key
+/// of the event that caused the update, and the identity of the updated message.
 #[doc(hidden)]
 pub const UPDATE: u16 = u16::MAX;
-/// Like [`UPDATE`], for a second update with the same key, such as that of a thread's root.
+/// Like [`UPDATE`], for an additional update that shares its key with another delivery. For
+/// example, a reply is delivered itself, and also updates the number of replies of its thread's
+/// first message.
 #[doc(hidden)]
 pub const SECOND_UPDATE: u16 = u16::MAX - 1;
 
-/// The text of a message whose edit is withheld.
+/// The text that an edited message shows while its edit is withheld.
 const WITHHELD_TEXT: &str = "…";
 
 /// Identifies a message within its room or direct conversation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MessageRef {
-    /// The ID that its sender gave it.
+    /// The ID that the sender gave the message.
     pub mid: Mid,
-    /// Its sender.
+    /// The message's sender.
     pub author: AccountId,
 }
 
@@ -66,7 +75,7 @@ impl MessageRef {
         Self { mid, author }
     }
 
-    /// Its identity, given its room.
+    /// The message's identity, given its room.
     pub const fn in_room(self, room: RoomId) -> Identity {
         Identity { room, account: self.author, mid: self.mid }
     }
@@ -89,22 +98,25 @@ pub struct Reply {
 }
 
 impl Reply {
-    /// A reply to `parent`, which itself replies to `parents_reply`, if to anything.
+    /// A reply to `parent`. `parents_reply` is what `parent` itself replies to. If that is `None`,
+    /// `parent` becomes the first message of a new thread.
     pub fn to(parent: MessageRef, parents_reply: Option<Self>) -> Self {
         Self { parent, root: parents_reply.map_or(parent, |reply| reply.root) }
     }
 }
 
 /// What a sender adds to a message besides its text.
+///
+/// Only `reply` and `file` are serialized with this struct.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Extras {
-    /// What it replies to.
+    /// What the message replies to.
     pub reply: Option<Reply>,
-    /// Its file. The text must then be [`Attachment::text_with`] a caption.
+    /// The message's file. The text must then be the result of [`Attachment::text_with`].
     pub file: Option<Box<Attachment>>,
-    /// See [`MessageDetails::tags`]. Only gateways set this and `is_literal`. They have no journal,
-    /// so neither field is serialized.
+    /// See [`MessageDetails::tags`]. Only gateways set this and `is_literal`. Unlike other clients,
+    /// they don't save unsent messages to disk, so neither field needs to be serialized.
     #[serde(skip)]
     #[doc(hidden)]
     pub tags: String,
@@ -112,31 +124,33 @@ pub struct Extras {
     #[serde(skip)]
     #[doc(hidden)]
     pub is_literal: bool,
-    /// Whether it is a reply that the web app and the terminal show only in its thread.
+    /// Whether the message is a reply that the web app and the terminal show only in its thread.
     #[serde(skip)]
     pub is_thread_only: bool,
-    /// Whether it notifies the users whom it mentions with `@`, or its recipient, until they acknowledge it.
+    /// Whether the message keeps notifying its recipient, or the users whom it mentions with `@`,
+    /// until they acknowledge it.
     #[serde(skip)]
     pub is_urgent: bool,
-    /// Its buttons, if an app sends it.
+    /// The message's buttons, if an app sends it.
     #[serde(skip)]
     #[doc(hidden)]
     pub buttons: Vec<Button>,
-    /// Its blocks, if an app or a webhook sends it.
+    /// The message's blocks, if an app or a webhook sends it.
     #[serde(skip)]
     #[doc(hidden)]
     pub layout: Option<Arc<Layout>>,
-    /// What the sender means it to be. Without this, the form of its text decides.
+    /// The kind that the sender means, such as a poll. If this is `None`, the form of the text
+    /// decides.
     #[serde(skip)]
     #[doc(hidden)]
     pub kind: Option<Kind>,
-    /// Its alert, if a paging webhook sends it.
+    /// The alert, if the message comes from a monitoring system's paging webhook.
     #[serde(skip)]
     #[doc(hidden)]
     pub alert: Option<Box<PagedAlert>>,
 }
 
-/// A new alert, and whom it pages first.
+/// A new alert, and the users whom it notifies first.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct PagedAlert {
@@ -150,14 +164,15 @@ impl Extras {
         Self { reply, file: file.map(Box::new), ..Self::default() }
     }
 
-    /// Says what the message is meant to be.
+    /// Sets the kind that the sender means the message to be.
     #[doc(hidden)]
     #[must_use]
     pub fn of_kind(self, kind: Kind) -> Self {
         Self { kind: Some(kind), ..self }
     }
 
-    /// The mark that a message with these extras and this text needs. See [`Kind::mark_for`].
+    /// The mark that records the kind of a message with these extras and this text. `None` if it
+    /// needs no mark, which is always so for a file's caption. See [`Kind::mark_for`].
     #[doc(hidden)]
     pub fn mark_for(&self, text: &str) -> Option<Kind> {
         if self.file.is_some() {
@@ -166,12 +181,14 @@ impl Extras {
         self.kind?.mark_for(text)
     }
 
-    /// Whether the message is plain text, which every server accepts.
+    /// Whether the message is not a reply, has no file, and is neither thread-only nor urgent.
+    /// Every server accepts such a message. The hidden fields are not considered.
     pub const fn is_empty(&self) -> bool {
         self.reply.is_none() && self.file.is_none() && !self.needs_activity()
     }
 
-    /// Whether the message needs a server from [`ACTIVITY_SINCE`](crate::wire::session::ACTIVITY_SINCE) on.
+    /// Whether the message can only be sent to a server whose minor protocol version is at least
+    /// [`ACTIVITY_SINCE`](crate::wire::session::ACTIVITY_SINCE).
     pub const fn needs_activity(&self) -> bool {
         self.is_thread_only || self.is_urgent
     }
@@ -183,7 +200,8 @@ impl Extras {
 pub struct Edit {
     /// The edit's ID. Of two edits, the one with the greater ID wins.
     pub mid: Mid,
-    /// When it was made, in Unix milliseconds.
+    /// When the edit was made, in Unix milliseconds, or 0 if it was automatic. See
+    /// [`Self::edited_ms`].
     pub time_ms: u64,
     /// The new text. For a message with a file, this is only the caption.
     pub text: String,
@@ -193,15 +211,15 @@ pub struct Edit {
     /// The buttons that replace the message's. They are encoded after `mentioned`.
     #[serde(skip)]
     pub buttons: Vec<Button>,
-    /// The extensions that replace the message's content.
+    /// The extensions that replace the message's content extensions, such as its blocks.
     #[serde(skip)]
     #[doc(hidden)]
     pub extensions: Extensions,
 }
 
 impl Edit {
-    /// When the author edited the message. `None` if only the repair of an import, the next part of a streamed answer
-    /// or an alert's new state has changed the text, in which case `time_ms` is 0.
+    /// When the author edited the message, in Unix milliseconds. `None` if the edit was automatic:
+    /// it repaired an import, continued an app's streamed answer, or changed an alert's state.
     pub const fn edited_ms(&self) -> Option<u64> {
         if self.time_ms == 0 { None } else { Some(self.time_ms) }
     }
@@ -225,7 +243,7 @@ impl Reaction {
         Self::naming(REACTORS_NAMED, emoji, users)
     }
 
-    /// Like [`Self::new`], with this many names.
+    /// Like [`Self::new`], but lists up to `max` users by name.
     #[doc(hidden)]
     pub fn naming<'a>(
         max: usize,
@@ -233,8 +251,8 @@ impl Reaction {
         users: impl IntoIterator<Item = (AccountId, &'a str)>,
     ) -> Self {
         let mut users = users.into_iter();
-        let named = users.by_ref().take(max);
-        let named = named.map(|(account, nick)| (account, nick.to_owned())).collect();
+        let first_users = users.by_ref().take(max);
+        let named = first_users.map(|(account, nick)| (account, nick.to_owned())).collect();
         let others = users.map(|(account, _)| short_hash(account)).collect();
         Self { emoji: emoji.to_owned(), users: named, others }
     }
@@ -257,27 +275,30 @@ impl Reaction {
     }
 }
 
+/// The four bytes that stand for a user whom a [`Reaction`] doesn't list by name.
 fn short_hash(account: AccountId) -> [u8; 4] {
-    blake3::hash(&account.to_bytes()).as_bytes().first_chunk().copied().unwrap_or_default()
+    let hash = blake3::hash(&account.to_bytes());
+    hash.as_bytes().first_chunk().copied().unwrap_or_default()
 }
 
 /// Everything that has happened to a message since it was sent.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct Annotations {
-    /// Whether it was deleted. If so, all other fields are empty.
+    /// Whether the message was deleted. If so, all other fields are empty.
     pub is_deleted: bool,
-    /// Its latest edit.
+    /// The message's latest edit.
     pub edit: Option<Edit>,
-    /// Its reactions, earliest first.
+    /// The message's reactions, earliest first.
     pub reactions: Vec<Reaction>,
-    /// The number of replies in the thread that it starts.
+    /// The number of replies in the thread that the message starts.
     pub replies: u32,
-    /// The access changes that a server must know before it shows these, and the event that last
-    /// added one.
+    /// What a server needs before it shows these annotations. The list has the access changes that
+    /// they depend on, and the key is that of the annotation which last added to the list.
     #[doc(hidden)]
     pub access: Option<(Key, Vec<EventId>)>,
-    /// Its votes and its link preview. They are encoded at the end of the message or the update.
+    /// A poll's votes, and a link's preview. They are encoded at the end of the message or the
+    /// update.
     #[serde(skip)]
     pub notes: Notes,
 }
@@ -289,33 +310,37 @@ impl Annotations {
     }
 }
 
-/// The fields that follow `TrailingFields` in a message. A new one is an extension.
+/// The details of a message, which its event holds after the body and the `TrailingFields`.
+///
+/// Serde encodes only the first three fields. `message/encoding.rs` appends the others, in a way
+/// that older versions can skip. Don't add fields here: new data goes in `extensions`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MessageDetails {
     /// Random bytes, so that the hash of an erased message doesn't reveal a short text.
     pub(crate) salt: [u8; 16],
-    /// What it replies to.
+    /// What the message replies to.
     pub reply: Option<Reply>,
-    /// Its current state. The server adds it when it sends the message, and never stores it here.
+    /// The message's current state. It is `None` in the stored event, and a server fills it in when
+    /// it sends the message.
     pub annotations: Option<Annotations>,
-    /// Its file. It is encoded after the other fields, and only if there is one.
+    /// The message's file.
     #[serde(skip)]
     pub file: Option<Box<Attachment>>,
-    /// What a gateway added for its own clients. If there is any, it takes the file's place, after a
-    /// zero byte. No file starts with that, because its name is never empty.
+    /// Text that a gateway added for its own clients, such as IRC message tags. It is encoded after
+    /// a zero byte, by which a decoder tells it from a file.
     #[serde(skip)]
     pub tags: String,
-    /// How it asks for attention. Unless it is the default, it follows the file or the tags.
+    /// Whether the message is urgent, mentions the whole room or a group, or stays in its thread.
     #[serde(skip)]
     pub attention: Attention,
-    /// The users whom its current text mentions. If recorded, they are encoded after `attention`.
+    /// The users whom the current text mentions.
     #[serde(skip)]
     pub mentioned: MentionedUsers,
-    /// Its current buttons. If it has any, they are encoded after `mentioned`.
+    /// The message's current buttons.
     #[serde(skip)]
     pub buttons: Vec<Button>,
-    /// Its current extensions.
+    /// The message's current extensions: tagged fields, such as its kind and an app's blocks.
     #[serde(skip)]
     #[doc(hidden)]
     pub extensions: Extensions,
@@ -324,6 +349,7 @@ pub struct MessageDetails {
 impl MessageDetails {
     /// The details of a new message.
     pub const fn new(salt: [u8; 16], reply: Option<Reply>) -> Self {
+        // This is `Attention::default()`, which a `const fn` can't call.
         let attention = Attention {
             is_thread_only: false,
             room_mention: None,
@@ -343,11 +369,12 @@ impl MessageDetails {
         }
     }
 
-    /// The details of a new message that may have a file.
+    /// The details of a new message, with the reply, file, tags, buttons and `is_thread_only` of
+    /// `extras`. The other extras are not used here.
     pub fn with_extras(salt: [u8; 16], extras: Extras) -> Self {
         let attention = Attention { is_thread_only: extras.is_thread_only, ..Attention::default() };
-        let Extras { file, tags, buttons, .. } = extras;
-        Self { file, tags, attention, buttons, ..Self::new(salt, extras.reply) }
+        let Extras { reply, file, tags, buttons, .. } = extras;
+        Self { file, tags, attention, buttons, ..Self::new(salt, reply) }
     }
 
     /// The message's text without its file's label.
@@ -377,7 +404,7 @@ pub enum MessageAction {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct UpdateCause {
-    /// Who acted.
+    /// The user who acted.
     pub account: AccountId,
     /// Their name at the time.
     pub nick: String,
@@ -400,13 +427,13 @@ pub struct UpdateCause {
 pub struct MessageUpdate {
     /// The message.
     pub message: Identity,
-    /// Its whole state, which replaces the one that the client has. A deletion is final, and an edit
-    /// never replaces one with a greater ID.
+    /// The message's whole state, which replaces the one that the client has. A deletion is final,
+    /// and an edit never replaces one with a greater ID.
     pub annotations: Annotations,
     /// The action to report. `None` if it was reported before or is outdated, or if only the number
     /// of replies changed.
     pub cause: Option<UpdateCause>,
-    /// The access changes that a server must know before it sends this.
+    /// The access changes that a server must have before it sends this update.
     pub(crate) access: Vec<EventId>,
 }
 
@@ -416,7 +443,7 @@ impl MessageUpdate {
         Self { message, annotations, cause: None, access: Vec::new() }
     }
 
-    /// Wraps it in an event of kind [`UPDATE`] or [`SECOND_UPDATE`] with this key.
+    /// Wraps the update in an event with this key. `kind` must be [`UPDATE`] or [`SECOND_UPDATE`].
     #[doc(hidden)]
     pub fn to_event(&self, kind: u16, key: Key) -> Arc<Event> {
         let Identity { room, account: actor, mid } = self.message;
@@ -445,35 +472,41 @@ impl MessageUpdate {
 }
 
 impl Event {
-    /// The message as it is after these annotations, which must not be a deletion. Other kinds are
-    /// returned unchanged.
+    /// A copy of this message with these annotations, and with the text of their edit. The
+    /// annotations must not be a deletion. If the message already has a newer edit, that stays.
+    /// Events that are not messages are returned unchanged.
     #[must_use]
     pub fn with_annotations(&self, annotations: &Annotations) -> Self {
         let mut annotations = annotations.clone();
-        let held = self.details().annotations.unwrap_or_default();
-        let held_edit_id = held.edit.as_ref().map(|edit| edit.mid);
+        let existing = self.details().annotations.unwrap_or_default();
+        let existing_edit_id = existing.edit.as_ref().map(|edit| edit.mid);
         let new_edit_id = annotations.edit.as_ref().map(|edit| edit.mid);
-        if held_edit_id > new_edit_id {
-            // The newer edit stays, and so do the access changes that withhold it.
-            annotations.edit = held.edit;
-            annotations.access = held.access;
+        // `None` is less than any ID, so an existing edit also wins over no edit.
+        if existing_edit_id > new_edit_id {
+            // The newer edit stays, and so do the access changes that it depends on.
+            annotations.edit = existing.edit;
+            annotations.access = existing.access;
         }
 
-        // The body has the text, so it is not sent twice.
-        let text = annotations.edit.as_mut().map(|edit| take(&mut edit.text));
-        self.rewritten(text, Some(annotations))
+        // The text moves from the edit to the message's body, so that it is not sent twice.
+        // `Event::details` copies it back when it decodes the edit.
+        let new_caption = annotations.edit.as_mut().map(|edit| take(&mut edit.text));
+        self.rewritten(new_caption, Some(annotations))
     }
 
-    /// The message without anything that its annotations reveal.
+    /// A copy of this message without its annotations, for a server that must withhold them. If the
+    /// message was edited, its text came from an annotation too, and becomes a placeholder.
     #[doc(hidden)]
     pub fn with_annotations_withheld(&self) -> Self {
-        let edit = self.details().annotations.and_then(|held| held.edit);
-        self.rewritten(edit.map(|_| WITHHELD_TEXT.to_owned()), None)
+        let edit = self.details().annotations.and_then(|annotations| annotations.edit);
+        let placeholder = edit.map(|_| WITHHELD_TEXT.to_owned());
+        self.rewritten(placeholder, None)
     }
 
-    /// The message with its annotations replaced, and also its text if `new_text` is given. Events
-    /// that are not messages are returned unchanged.
-    fn rewritten(&self, new_text: Option<String>, annotations: Option<Annotations>) -> Self {
+    /// A copy of this message with its annotations replaced. If `new_caption` is given, it replaces
+    /// the text after any file's label, and everything that depends on the text is replaced too.
+    /// Events that are not messages are returned unchanged.
+    fn rewritten(&self, new_caption: Option<String>, annotations: Option<Annotations>) -> Self {
         let Some(mut body) = self.body() else { return self.clone() };
         let (Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. })) = &mut body else {
             return self.clone();
@@ -481,15 +514,20 @@ impl Event {
 
         let mut trailing_fields = self.trailing_fields();
         let mut details = MessageDetails { annotations, ..self.details() };
-        if let Some(mut new_text) = new_text {
-            if let Some(file) = &details.file {
-                new_text = file.text_with(&new_text);
-            }
-            trailing_fields.manner = Manner::of(&new_text).0;
+        if let Some(caption) = new_caption {
+            let new_text = match &details.file {
+                Some(file) => file.text_with(&caption),
+                None => caption,
+            };
+            // The new text may have gained or lost a prefix such as `/me `.
+            let (manner, _) = Manner::of(&new_text);
+            trailing_fields.manner = manner;
 
             // The tags may repeat the old text.
             details.tags.clear();
 
+            // These fields belong to the text, so they come from the edit. A placeholder has no
+            // edit, which clears them.
             let edit =
                 details.annotations.as_ref().and_then(|annotations| annotations.edit.as_ref());
             details.mentioned = edit.map(|edit| edit.mentioned.clone()).unwrap_or_default();
@@ -503,13 +541,13 @@ impl Event {
         Self { body: details.encode_after(&body, &trailing_fields), ..*self }
     }
 
-    /// Whether it carries a [`MessageUpdate`].
+    /// Whether this event wraps a [`MessageUpdate`].
     #[doc(hidden)]
     pub const fn is_update(&self) -> bool {
         matches!(self.kind, UPDATE | SECOND_UPDATE)
     }
 
-    /// The update that it carries.
+    /// The update that this event wraps. `None` for other events.
     pub fn update(&self) -> Option<MessageUpdate> {
         if !self.is_update() {
             return None;
@@ -520,11 +558,12 @@ impl Event {
     /// The identity of this message, or of the message that this event updates.
     #[doc(hidden)]
     pub fn subject(&self) -> Option<Identity> {
-        let updated = Identity { room: self.room, account: self.actor, mid: self.mid };
-        self.identity().or(self.is_update().then_some(updated))
+        let updated_message = Identity { room: self.room, account: self.actor, mid: self.mid };
+        self.identity().or(self.is_update().then_some(updated_message))
     }
 
-    /// The annotations in a message or an update, and the access changes that it names itself.
+    /// The annotations of this message or update, and the access changes that it depends on itself.
+    /// The list leaves out those that only the annotations depend on.
     #[doc(hidden)]
     pub fn annotations_and_access(&self) -> (Option<Annotations>, Vec<EventId>) {
         match self.update() {
@@ -533,7 +572,8 @@ impl Event {
         }
     }
 
-    /// The access changes that a message or an update names, including those of its annotations.
+    /// All access changes that this message or update depends on, including those of its
+    /// annotations.
     #[doc(hidden)]
     pub fn access_dependencies(&self) -> Vec<EventId> {
         let (annotations, mut access) = self.annotations_and_access();
@@ -545,7 +585,8 @@ impl Event {
         access
     }
 
-    /// A message or an update with these annotations. A deleted message becomes an update.
+    /// A copy of this message or update, whose key is `key`, with these annotations instead of its
+    /// own. If they are a deletion, a message is replaced by an update that reports it.
     pub(crate) fn refreshed(&self, key: Key, annotations: &Annotations) -> Arc<Self> {
         if let Some(mut update) = self.update() {
             update.set_annotations(annotations);
@@ -638,7 +679,8 @@ mod tests {
             let event = Event { body, ..plain.clone() };
             assert_eq!(event.details(), details);
             assert_eq!(event.with_annotations(&edited(2, "milk")).details().attention, attention);
-            // Version 0.2.0 reads the same fields, and takes what follows a zero byte for tags if it is text.
+            // Version 0.2.0 reads the same leading fields. It takes what follows a zero byte for
+            // tags only if that is valid UTF-8, so it ignores these bytes.
             let rest = event.body.strip_prefix(plain.body.as_slice()).unwrap();
             assert!(rest[0] == 0 && str::from_utf8(&rest[1..]).is_err());
         }
