@@ -1,5 +1,18 @@
 //! The requests that an application can make besides sending messages, their wire encoding, and
 //! their responses.
+//!
+//! There are two families of requests:
+//!
+//! - A *legacy* request dates from the first release, and is a variant of [`ClientRequest`].
+//! - A *feature* request is any type that implements [`Feature`], and is sent by its number.
+//!
+//! The client holds either as an [`OutgoingRequest`] until it has the [`Answer`]. It encodes the
+//! request anew for each server, because the encoding depends on that server's minor version of the
+//! protocol, called `minor` here.
+//!
+//! A request that changes state carries a *change ID*, a [`Mid`] that stays the same in every
+//! retry, so that the servers apply the change only once. The [`RequestId`] only matches a response
+//! to its request.
 
 use std::fmt;
 
@@ -19,7 +32,8 @@ use crate::wire::session::{
 
 use super::room_ref::RoomRef;
 
-/// A request from the application.
+/// One of the requests that an application could already make in the first release. Newer requests
+/// are [features](Feature).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientRequest {
     /// Opens a room and returns its most recent entries.
@@ -56,11 +70,11 @@ pub enum ClientRequest {
     },
     /// Returns the server's view of the cluster.
     Status,
-    /// Gets (`None`) or sets a room's topic.
+    /// Gets or sets a room's topic.
     Topic {
         /// The room's name.
         room: String,
-        /// The new topic.
+        /// The new topic, or `None` to get the current one.
         text: Option<String>,
     },
     /// Kicks a user from a room.
@@ -93,25 +107,27 @@ pub enum ClientRequest {
         /// The new name.
         nick: String,
     },
-    /// Marks messages as shown.
+    /// Reports that messages were shown to the user, so that they count as read.
     Mark {
         /// The room and key of each message.
         shown: Vec<(RoomId, Key)>,
     },
 }
 
-/// Any request that the client can send.
+/// A legacy or feature request, in the form in which the client keeps it until it is answered.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum OutgoingRequest {
-    /// A request from the first release.
+    /// A legacy request without a change ID. Most of these only read.
     Query(ClientRequest),
-    /// A mutating request from the first release, with its idempotency id.
+    /// A legacy request with its change ID.
     Change(ClientRequest, Mid),
-    /// A feature request, with its idempotency id.
+    /// A feature request.
     Feature {
-        /// Which request; see [`Feature::NUMBER`].
+        /// The [`Feature::NUMBER`] of the request's type.
         number: u16,
+        /// The change ID.
         mid: Mid,
+        /// The serialized request.
         payload: Vec<u8>,
         effect: Effect,
     },
@@ -129,29 +145,35 @@ impl fmt::Debug for OutgoingRequest {
 }
 
 impl OutgoingRequest {
+    /// Serializes a feature request, with `mid` as its change ID.
     pub(super) fn feature<F: Feature>(feature: &F, mid: Mid) -> Self {
         let payload = crate::types::to_bytes(feature);
         Self::Feature { number: F::NUMBER, mid, payload, effect: F::EFFECT }
     }
 
-    /// Sets the timestamp in the request's id.
+    /// Replaces the time in the request's change ID, if it has one. `clock_ms` is in Unix
+    /// milliseconds.
     pub(super) const fn set_timestamp(&mut self, clock_ms: u64) {
         if let Self::Change(_, mid) | Self::Feature { mid, .. } = self {
             *mid = Mid::at(clock_ms, mid.bits());
         }
     }
 
-    /// Encodes the request for a server of version `minor`, addressed to `room`.
+    /// Encodes the request for a server of version `minor`. `room` is the ID of the room that a
+    /// legacy request names, if the client knows it.
     pub(super) fn request(&self, request: RequestId, room: Option<RoomId>, minor: u16) -> Request {
         match self {
             Self::Query(legacy_request) => {
-                legacy_request.with_room_id(room, minor).request(request, None)
+                legacy_request.with_room_id(room, minor).into_wire(request, None)
             }
             Self::Change(legacy_request, mid) => {
-                let mid = (minor >= legacy_request.change_id_since()).then_some(*mid);
-                legacy_request.with_room_id(room, minor).request(request, mid)
+                let accepts_change_id = minor >= legacy_request.change_id_since();
+                let mid = accepts_change_id.then_some(*mid);
+                legacy_request.with_room_id(room, minor).into_wire(request, mid)
             }
             Self::Feature { number, mid, payload, .. } => {
+                // An older server lacks `FindAuthors`, but looks up a user if `Who` gets `@name` in
+                // place of a room.
                 if *number == FindAuthors::NUMBER
                     && minor < AUTHORS_SINCE
                     && let Ok(FindAuthors { name, .. }) = postcard::from_bytes(payload)
@@ -159,21 +181,25 @@ impl OutgoingRequest {
                     return Who { request, room: format!("@{name}") }.into();
                 }
 
-                let number = *number;
-                let mid = *mid;
-                let payload = payload.clone();
-                Request::Feature(RawRequest { request, mid, number, what: payload })
+                Request::Feature(RawRequest {
+                    request,
+                    mid: *mid,
+                    number: *number,
+                    what: payload.clone(),
+                })
             }
         }
     }
 
-    /// The size of its body in bytes.
+    /// The size of the encoded body in bytes, at the newest version, with a placeholder for the
+    /// request ID and without a room ID.
     pub(super) fn size(&self) -> usize {
         let mut body = Vec::new();
         self.request(RequestId(0), None, CLIENT_MINOR).encode_body(&mut body);
         body.len()
     }
 
+    /// Whether the request changes state.
     pub(super) fn is_mutation(&self) -> bool {
         match self {
             Self::Feature { effect, .. } => *effect == Effect::Changes,
@@ -181,7 +207,7 @@ impl OutgoingRequest {
         }
     }
 
-    /// Returns the first-release request, if this is one.
+    /// The legacy request, or `None` for a feature request.
     pub(super) const fn as_legacy(&self) -> Option<&ClientRequest> {
         match self {
             Self::Query(legacy_request) | Self::Change(legacy_request, _) => Some(legacy_request),
@@ -190,8 +216,12 @@ impl OutgoingRequest {
     }
 }
 
-/// Encodes a first-release change, with its id if the server accepts one.
-fn change(legacy_request: impl LegacyRequest, request: RequestId, mid: Option<Mid>) -> Request {
+/// Encodes a legacy request that can carry a change ID. `mid` is `None` if it is sent without one.
+fn encode_change(
+    legacy_request: impl LegacyRequest,
+    request: RequestId,
+    mid: Option<Mid>,
+) -> Request {
     match mid {
         Some(mid) => legacy_request.with_mid(request, mid),
         None => legacy_request.into(),
@@ -199,8 +229,8 @@ fn change(legacy_request: impl LegacyRequest, request: RequestId, mid: Option<Mi
 }
 
 impl ClientRequest {
-    /// Returns a copy that identifies the room in the form that a server of version `minor`
-    /// accepts.
+    /// Returns a copy in which the room's name also carries the ID `room`, if that is known and a
+    /// server of version `minor` accepts it.
     fn with_room_id(&self, room: Option<RoomId>, minor: u16) -> Self {
         let mut legacy_request = self.clone();
         if let Some(name) = legacy_request.room_mut() {
@@ -209,35 +239,40 @@ impl ClientRequest {
         legacy_request
     }
 
-    fn request(self, request: RequestId, mid: Option<Mid>) -> Request {
+    /// Converts the request to its wire form, with `mid` as its change ID if it can carry one.
+    fn into_wire(self, request: RequestId, mid: Option<Mid>) -> Request {
         match self {
             Self::Open { room, last, mode } => {
-                change(Open { request, room, last, mode }, request, mid)
+                encode_change(Open { request, room, last, mode }, request, mid)
             }
-            Self::Close { room, mode } => change(Close { request, room, mode }, request, mid),
+            Self::Close { room, mode } => {
+                encode_change(Close { request, room, mode }, request, mid)
+            }
             Self::History { of, before, limit } => History { request, of, before, limit }.into(),
             Self::Rooms => ListRooms { request }.into(),
             Self::Who { room } => Who { request, room }.into(),
             Self::Status => Request::Status(Plain { request }),
-            Self::Topic { room, text } => change(Topic { request, room, text }, request, mid),
+            Self::Topic { room, text } => {
+                encode_change(Topic { request, room, text }, request, mid)
+            }
             Self::Kick { room, nick, reason } => {
-                change(Kick { request, room, nick, reason }, request, mid)
+                encode_change(Kick { request, room, nick, reason }, request, mid)
             }
             Self::Role { room, nick, rank } => {
-                change(Role { request, room, nick, rank }, request, mid)
+                encode_change(Role { request, room, nick, rank }, request, mid)
             }
-            Self::Keep { room, keep } => change(Keep { request, room, keep }, request, mid),
-            Self::Nick { nick } => change(Nick { request, nick }, request, mid),
+            Self::Keep { room, keep } => encode_change(Keep { request, room, keep }, request, mid),
+            Self::Nick { nick } => encode_change(Nick { request, nick }, request, mid),
             Self::Mark { shown } => Mark { request, shown }.into(),
         }
     }
 
-    /// Whether this is a change that carries an idempotency id.
+    /// Whether the request needs a change ID. Every request that changes state does, except `Mark`.
     pub(super) const fn has_change_id(&self) -> bool {
         self.is_mutation() && !matches!(self, Self::Mark { .. })
     }
 
-    /// The first minor version in which servers accept this request's id.
+    /// The first minor version in which servers accept a change ID for this request.
     const fn change_id_since(&self) -> u16 {
         match self {
             Self::Open { .. } | Self::Close { .. } => JOINS_SINCE,
@@ -245,7 +280,7 @@ impl ClientRequest {
         }
     }
 
-    /// The name of the room that the request refers to.
+    /// The name of the room that the request refers to, or `None` if it names no room.
     pub(super) const fn room_mut(&mut self) -> Option<&mut String> {
         match self {
             Self::Open { room, .. }
@@ -264,7 +299,8 @@ impl ClientRequest {
         }
     }
 
-    /// Whether the request modifies state.
+    /// Whether the request changes state. Joining or leaving a room does, but opening or closing it
+    /// for one session does not.
     const fn is_mutation(&self) -> bool {
         match self {
             Self::Open { mode, .. } => matches!(mode, Mode::Join),
@@ -302,7 +338,8 @@ pub enum Answer {
 }
 
 impl Answer {
-    /// Its content, if that has this type.
+    /// Extracts the answer's content as a `T`, such as a [`Page`]. Returns `None` if the answer has
+    /// no content, or content of another type.
     pub fn into_response<T: Response>(self) -> Option<T> {
         let item = match self {
             Self::Done => return None,
@@ -323,7 +360,7 @@ impl Answer {
             (Self::Rooms(list), Self::Rooms(part)) => list.rooms.extend(part.rooms),
             (Self::Who(list), Self::Who(part)) => list.people.extend(part.people),
             (Self::Status(status), Self::Status(part)) => status.rooms.extend(part.rooms),
-            // A part of a different type is a server bug. The last one wins.
+            // A part of a different type is a server bug. It replaces the earlier parts.
             (whole, part) => *whole = part,
         }
     }

@@ -1,15 +1,28 @@
-//! The unreplicated restrictions, such as bans, that this account made or its messages rely on.
+//! Keeps a ban or another restriction in force when the client moves to another server.
 //!
-//! When the client moves to another server, that server must have each restriction before it gets anything else.
-//! Otherwise it would show a message to the user who was just banned. The client is *arriving* until it knows which
-//! restrictions the new server has. The messages that rely on a restriction are its *dependents*.
+//! Suppose that Ann bans Bob from a private room and then posts there, and her server dies before
+//! the ban is replicated. If her client simply resent the message, the next server would show it to
+//! Bob. So the client tracks the unreplicated restrictions that its account made or its messages
+//! rely on. The messages that rely on a restriction are its *dependents*.
 //!
-//! A server *hands over* most restrictions in a *sealed* form that only servers can read, and the client resends that
-//! to its next server. This is not possible for some kinds of change, or if either server is too old. The client then
-//! avoids moving to a server that lacks the restriction. If it has to:
+//! A server *hands over* each such restriction to the client, usually with a *sealed* form that
+//! only servers can read. The client resends that to its next server. It is *arriving* until it
+//! knows which restrictions the new server has, and holds back messages and other requests until
+//! then.
 //!
-//! - Dependents that were already stored are held back until the restriction is replicated.
-//! - Other dependents fail, and so does the user's next one. The user then knows, and can choose to send it again.
+//! Some kinds of restriction can't be resent, and none can if either server is too old. The client
+//! then avoids moving to a server that lacks the restriction. If it has to move, the restriction is
+//! *missing*:
+//!
+//! - Dependents that a server has stored are *held back* until the restriction is replicated.
+//! - Other dependents fail. That *warns* the user, who can choose to send them again. If no such
+//!   failure has warned the user, their next dependent message fails instead.
+//!
+//! A message to a room that is not open has only the room's name, and a renamed room can have
+//! different names on the two servers. So each restriction also tracks the names of its rooms.
+//!
+//! The *journal* stores the restrictions on disk, with the unsent messages, for the client's next
+//! run. Throughout, `minor` is a server's minor version of the protocol.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,68 +50,86 @@ use crate::wire::session::{
     CHANGE_STATUS_SINCE, Code, Level, Line, MAJORITY_SINCE, Target, id_and_name,
 };
 
-/// The maximum number of restrictions, twice what one server hands out. One more replaces the oldest.
+/// The maximum number of restrictions that a client tracks, which is twice what one server hands
+/// over. Beyond that, a new restriction replaces the oldest.
 pub(super) const RESTRICTIONS_MAX: usize = 2048;
 
+/// The placeholder for a change ID in the requests of this module. They need none of their own, and
+/// identify a restriction by its key.
+const NO_CHANGE_ID: Mid = Mid::new(0);
+
+/// The unreplicated restrictions that the client tracks.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Restrictions {
     /// The restrictions, by the key of their event.
     all: BTreeMap<Key, Restriction>,
-    /// Whether the client is still finding out which restrictions a new server has. Other requests wait until then.
+    /// Whether the client is still finding out which restrictions a new server has. Other requests
+    /// wait until then.
     is_arriving: bool,
-    /// The destinations of the new messages that were refused while arriving. One refusal warns the user about all
-    /// restrictions that are missing for its destination.
+    /// The destinations of the messages that the user wrote in this run, and that were refused
+    /// during the current arrival. One refusal warns the user about all restrictions that are
+    /// missing for its destination.
     refused_on_arrival: Vec<Destination>,
-    /// What the journal has recorded for each restriction: its dependents, each with the names of their room.
+    /// What the journal has recorded, by the restriction's key. Each pair holds one element of the
+    /// restriction's `dependents`, and the names of that element's room.
     journaled: BTreeMap<Key, BTreeSet<(Dependents, Vec<String>)>>,
 }
 
+/// One unreplicated restriction.
 #[derive(Clone, Debug, Default)]
 struct Restriction {
+    /// Which messages rely on the restriction. Each element stands for the messages of one room,
+    /// for all messages, or for none.
     dependents: BTreeSet<Dependents>,
-    /// For each room in `dependents`, the case-folded names that led to it at the server that handed the restriction
-    /// over. A room is absent if that server gave no names.
-    room_names: BTreeMap<RoomId, Vec<String>>,
+    /// For each room in `dependents`, the case-folded names that led to it at the server that
+    /// handed the restriction over. A room is absent if that server gave no names.
+    handed_over_names: BTreeMap<RoomId, Vec<String>>,
     /// The case-folded names that lead to the same rooms at the current server.
-    names_at_server: BTreeMap<RoomId, Vec<String>>,
-    /// What to send to another server, or `None` if the restriction can't be resent.
+    names_at_current_server: BTreeMap<RoomId, Vec<String>>,
+    /// The sealed form to send to another server, or `None` if the restriction can't be resent.
     sealed: Option<Vec<u8>>,
-    state: State,
-    /// Whether a new message has failed because the restriction is missing. The user then knows, so later messages are
-    /// their choice and are not refused.
+    presence: Presence,
+    /// Whether a message that the user wrote in this run has failed because the restriction is
+    /// missing. The user then knows, so their later messages are not refused.
     is_user_warned: bool,
 }
 
 /// Whether the current server has a restriction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-enum State {
-    /// The server has it.
+enum Presence {
+    /// The server has the restriction.
     #[default]
     Present,
-    /// The server will have it once this request is done.
+    /// This request is resending the restriction to the server.
     Resending(RequestId),
-    /// It can't be resent, so this request asks whether it has been replicated after all.
+    /// The restriction can't be resent, so this request asks whether it has been replicated after
+    /// all.
     Checking(RequestId),
-    /// The server lacks it, so these stored messages are held back.
+    /// The server lacks the restriction, so the stored messages with these IDs are held back.
     Missing(BTreeSet<Mid>),
 }
 
+// Several of these methods take a message's destination: its target `to`, and `room`, the ID of the
+// target's room. `room` is `None` if the client doesn't know it, because the room is not open.
+//
+// Three tests ask whether a destination depends on the restriction. Each includes the one before:
+// `is_needed_by`, `may_be_intended_for` and `may_be_relied_on`.
 impl Restriction {
     fn has_dependents(&self) -> bool {
         self.dependents.iter().any(|dependents| *dependents != Dependents::None)
     }
 
     fn holds_messages_back(&self) -> bool {
-        matches!(&self.state, State::Missing(held) if !held.is_empty())
+        matches!(&self.presence, Presence::Missing(held) if !held.is_empty())
     }
 
     /// Whether this stored message is held back for the restriction.
     fn holds_back(&self, mid: Mid) -> bool {
-        matches!(&self.state, State::Missing(held) if held.contains(&mid))
+        matches!(&self.presence, Presence::Missing(held) if held.contains(&mid))
     }
 
-    /// Whether a new message to `to` would go to a room that needs the restriction. `room` is the ID of the message's
-    /// room, which is only known if that room is open.
+    /// Whether the current server may deliver a message with this destination to a room that needs
+    /// the restriction.
     fn is_needed_by(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
         self.dependents.iter().any(|dependents| match (dependents, room) {
             (Dependents::None, _) => false,
@@ -108,53 +139,63 @@ impl Restriction {
         })
     }
 
-    /// Whether the current server may resolve the target `to` to `room`.
+    /// Whether the current server may resolve the target `to` to `room`, which is a restricted
+    /// room.
     fn may_lead_to(&self, rooms: &Rooms, to: &Target, room: RoomId) -> bool {
-        let handed_over = self.room_names.get(&room).into_iter().flatten().cloned();
-        let known: Vec<String> = handed_over.chain(rooms.known_name(room).map(fold)).collect();
-        if known.is_empty() {
+        let handed_over = self.handed_over_names.get(&room).into_iter().flatten().cloned();
+        let known_names: Vec<String> =
+            handed_over.chain(rooms.known_name(room).map(fold)).collect();
+        if known_names.is_empty() {
             return true; // Without a name for the room, no target can be ruled out.
         }
 
         let Some(name) = to.room_name() else { return false };
-        match self.names_at_server.get(&room) {
+        match self.names_at_current_server.get(&room) {
             Some(names) => names.contains(&fold(name)),
-            // The server is too old or lacks the room. A room's first name still leads to it after a rename.
-            None => known.contains(&fold(name)) || RoomId::public(name) == room,
+            // The server gave no names, because it is too old or lacks the room. Besides the known
+            // names, try the room's first name, from which its ID is derived. That name still leads
+            // to the room after a rename.
+            None => known_names.contains(&fold(name)) || RoomId::public(name) == room,
         }
     }
 
-    /// Whether the user may intend a new message for a room that needs the restriction. They may know that room by a
-    /// name that leads elsewhere at the current server.
-    fn may_be_meant(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
+    /// Whether the user may intend a message with this destination for a room that needs the
+    /// restriction. They may know that room by a name that leads elsewhere at the current server.
+    fn may_be_intended_for(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
         let name = unresolved_room_name(to, room).map(fold);
         let is_known_name =
-            self.room_names.values().flatten().any(|known| Some(known) == name.as_ref());
+            self.handed_over_names.values().flatten().any(|known| Some(known) == name.as_ref());
         is_known_name || self.is_needed_by(rooms, to, room)
     }
 
-    /// Whether a message that went to an earlier server may rely on the restriction. Besides the known names, a room's
-    /// first name also led to the room at that server.
+    /// Whether a message with this destination that was sent to an earlier server may rely on the
+    /// restriction. Besides the known names, a room's first name also led to the room at that
+    /// server.
     fn may_be_relied_on(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
         let room_by_first_name = unresolved_room_name(to, room).map(RoomId::public);
-        room_by_first_name.is_some_and(|room| self.dependents.contains(&Dependents::Room(room)))
-            || self.may_be_meant(rooms, to, room)
+        let is_first_name_of_restricted_room = room_by_first_name
+            .is_some_and(|room| self.dependents.contains(&Dependents::Room(room)));
+        is_first_name_of_restricted_room || self.may_be_intended_for(rooms, to, room)
     }
 
-    /// Records that a message was refused, so that the user's next one to that destination is their choice.
+    /// Records that a message with this destination was refused, so that the user's next message to
+    /// it is not refused again.
     fn note_refusal(&mut self, rooms: &Rooms, to: &Target, room: Option<RoomId>) {
         if self.is_needed_by(rooms, to, room) {
             self.is_user_warned = true;
             return;
         }
 
-        // The refused name leads elsewhere at this server, so forget it. The user has yet to be warned about the
-        // restricted room itself, under its name here.
-        let Some(refused) = to.room_name().map(fold) else { return };
-        for (room, known) in &mut self.room_names {
-            known.retain(|name| *name != refused);
-            if known.is_empty() {
-                known.extend(self.names_at_server.get(room).into_iter().flatten().cloned());
+        // At this server, the refused name doesn't lead to a restricted room, so forget the name.
+        // The user has yet to be warned about the restricted room itself. If that room has no name
+        // left, it takes its names at this server.
+        let Some(refused_name) = to.room_name().map(fold) else { return };
+        for (restricted, names) in &mut self.handed_over_names {
+            names.retain(|name| *name != refused_name);
+            if names.is_empty()
+                && let Some(current) = self.names_at_current_server.get(restricted)
+            {
+                names.extend_from_slice(current);
             }
         }
     }
@@ -167,25 +208,29 @@ impl Restriction {
         rooms.collect()
     }
 
-    /// The restriction, for these dependents, in the form in which a server hands it over.
+    /// Builds the update with which a server would hand the restriction over, for one element of
+    /// its `dependents`. The journal stores restrictions in this form.
     fn to_update(&self, key: Key, dependents: Dependents) -> UnreplicatedRestriction {
         let room_names = self.names_of(dependents);
         UnreplicatedRestriction { key, dependents, sealed: self.sealed.clone(), room_names }
     }
 
-    /// The names that were handed over for the room of these dependents.
+    /// The names that were handed over for the room in `dependents`. The list is empty if there is
+    /// no such room.
     fn names_of(&self, dependents: Dependents) -> Vec<String> {
         match dependents {
-            Dependents::Room(room) => self.room_names.get(&room).cloned().unwrap_or_default(),
+            Dependents::Room(room) => {
+                self.handed_over_names.get(&room).cloned().unwrap_or_default()
+            }
             Dependents::None | Dependents::All => Vec::new(),
         }
     }
 
     /// The outstanding request that resends or checks the restriction.
     const fn request(&self) -> Option<RequestId> {
-        match self.state {
-            State::Resending(request) | State::Checking(request) => Some(request),
-            State::Present | State::Missing(_) => None,
+        match self.presence {
+            Presence::Resending(request) | Presence::Checking(request) => Some(request),
+            Presence::Present | Presence::Missing(_) => None,
         }
     }
 }
@@ -206,11 +251,12 @@ impl Restrictions {
         self.all.clear();
     }
 
-    /// The events that another server must have before the client moves there by choice. These are the restrictions at
-    /// the current server that have dependents and can't be resent.
+    /// The events that another server must have before the client moves there by choice. These are
+    /// the events of the restrictions that the current server has, that have dependents, and that
+    /// can't be resent.
     pub(super) fn needed_elsewhere(&self) -> Vector {
         let needed = self.all.iter().filter(|(_, restriction)| {
-            restriction.state == State::Present
+            restriction.presence == Presence::Present
                 && restriction.sealed.is_none()
                 && restriction.has_dependents()
                 && !bug!(MovesDespiteAccessChange)
@@ -219,10 +265,11 @@ impl Restrictions {
     }
 
     pub(super) fn is_any_missing(&self) -> bool {
-        self.all.values().any(|restriction| matches!(restriction.state, State::Missing(_)))
+        self.all.values().any(|restriction| matches!(restriction.presence, Presence::Missing(_)))
     }
 
-    /// Whether a request can be sent now. While arriving, only those that resend or check a restriction can.
+    /// Whether a request can be sent now. While arriving, only those that resend or check a
+    /// restriction can.
     pub(super) fn allows(&self, request: RequestId) -> bool {
         !self.is_arriving || self.key_of(request).is_some()
     }
@@ -248,11 +295,12 @@ impl Restrictions {
         self.all.values().any(|restriction| restriction.holds_back(mid))
     }
 
-    /// Records a restriction that the current server has.
+    /// Records a restriction that the current server has handed over, or that the journal has kept.
+    /// Any request that resends or checks it no longer needs to be awaited.
     pub(super) fn insert(&mut self, update: UnreplicatedRestriction) {
         let restriction = self.merge(update);
-        if matches!(restriction.state, State::Resending(_) | State::Checking(_)) {
-            restriction.state = State::Present;
+        if matches!(restriction.presence, Presence::Resending(_) | Presence::Checking(_)) {
+            restriction.presence = Presence::Present;
         }
     }
 
@@ -260,13 +308,14 @@ impl Restrictions {
     pub(super) fn set_names(&mut self, update: &RestrictedRoomNames) {
         let Some(restriction) = self.all.get_mut(&update.key) else { return };
 
-        restriction.names_at_server.clear();
+        restriction.names_at_current_server.clear();
         for (room, name) in &update.names {
-            restriction.names_at_server.entry(*room).or_default().push(fold(name));
+            restriction.names_at_current_server.entry(*room).or_default().push(fold(name));
         }
     }
 
-    /// Adds to what is known about a restriction, without changing the state of one that is already known.
+    /// Adds a restriction, or adds to what is known about it, and returns it. A new restriction
+    /// counts as present, and a known one keeps its [`Presence`].
     fn merge(&mut self, update: UnreplicatedRestriction) -> &mut Restriction {
         let UnreplicatedRestriction { key, dependents, sealed, room_names } = update;
         if self.all.len() >= RESTRICTIONS_MAX && !self.all.contains_key(&key) {
@@ -278,41 +327,47 @@ impl Restrictions {
         if let Dependents::Room(room) = dependents
             && !room_names.is_empty()
         {
-            restriction.room_names.insert(room, room_names.iter().map(|name| fold(name)).collect());
+            let folded_names = room_names.iter().map(|name| fold(name)).collect();
+            restriction.handed_over_names.insert(room, folded_names);
         }
 
-        // Keep the earlier sealed form if the update has none. A server that has restarted can't seal it again.
+        // Keep the earlier sealed form if the update has none. A server that has restarted can't
+        // seal it again.
         restriction.sealed = sealed.or(restriction.sealed.take());
         restriction
     }
 }
 
 impl Client {
-    /// Records a change that may be a restriction, if the server is too old to say so.
+    /// Treats the change with this key as a restriction, if it has dependents and the server is too
+    /// old to hand restrictions over.
     pub(super) fn assume_restriction(&mut self, key: Key, dependents: Dependents) {
-        let is_old =
+        let is_server_old =
             matches!(&self.phase, Phase::Attached(session) if session.minor < MAJORITY_SINCE);
-        if is_old && dependents != Dependents::None {
-            self.restrictions.insert(UnreplicatedRestriction::new(key, dependents, None));
+        if is_server_old && dependents != Dependents::None {
+            let sealed = None;
+            self.restrictions.insert(UnreplicatedRestriction::new(key, dependents, sealed));
         }
     }
 
-    /// Records a kick in the timeline as a restriction, if the server is too old to hand it over. This covers bans too,
-    /// because each comes with a kick.
+    /// Records a kick in the timeline as a restriction, if the server is too old to hand it over.
+    /// This covers bans too, because each comes with a kick.
     pub(super) fn note_kick(&mut self, now: Time, entry: &Line) {
         let Phase::Attached(session) = &self.phase else { return };
-        let is_old = (CHANGE_STATUS_SINCE..MAJORITY_SINCE).contains(&session.minor);
-        if !is_old || entry.event.kind != Kick::KIND {
+        // These versions hand no restrictions over, but can report when an event is replicated.
+        let is_server_old = (CHANGE_STATUS_SINCE..MAJORITY_SINCE).contains(&session.minor);
+        if !is_server_old || entry.event.kind != Kick::KIND {
             return;
         }
 
         self.assume_restriction(entry.key(), Dependents::Room(entry.event.room));
-        self.queue_own_request(&WatchChange::new(Mid::default(), entry.key()));
+        self.queue_own_request(&WatchChange::new(NO_CHANGE_ID, entry.key()));
         self.pump(now);
     }
 
-    /// Brings the restrictions to a new server, which speaks version `minor` and runs as `origin`. For each log, `stale`
-    /// has the number of events that the cursor covers but the server lacks.
+    /// Starts the arrival at a new server, and brings each restriction to it. `origin` identifies
+    /// the log that the server writes. Each pair in `stale` holds another log's origin, and the
+    /// number of its events that the client's cursor covers but the server lacks.
     pub(super) fn resume_restrictions(
         &mut self,
         minor: u16,
@@ -327,16 +382,18 @@ impl Client {
 
         let keys: Vec<Key> = self.restrictions.all.keys().copied().collect();
         for key in keys {
-            // The server has fetched what the cursor covers, apart from the newest events that it says it lacks.
-            let lacked =
-                stale.iter().find(|(log, _)| *log == key.origin).map_or(0, |(_, count)| *count);
-            let fetched = self.cursor.upto(key.event().log).saturating_sub(lacked);
-            let is_present = key.origin == origin || fetched >= key.seq;
-            self.bring_restriction(key, minor, is_present);
+            // The server has its own log. Of another log, it has fetched what the cursor covers,
+            // apart from the newest events that it says it lacks.
+            let stale_log = stale.iter().find(|(log, _)| *log == key.origin);
+            let lacking = stale_log.map_or(0, |(_, count)| *count);
+            let fetched_upto = self.cursor.upto(key.event().log).saturating_sub(lacking);
+            let is_known_present = key.origin == origin || fetched_upto >= key.seq;
+            self.bring_restriction(key, minor, is_known_present);
         }
     }
 
-    /// The restrictions that this client carries, for [`Self::adopt_journal`] in another one.
+    /// Returns a journal with only the restrictions that this client tracks. Another client can
+    /// take them over with [`Self::adopt_journal`].
     #[doc(hidden)]
     pub fn carried_restrictions(&self) -> Journal {
         let mut journal = Journal::default();
@@ -348,9 +405,11 @@ impl Client {
         journal
     }
 
-    /// Takes over the restrictions of a client that has ended, along with its messages.
+    /// Takes over the restrictions in the journal of another client, and brings the new ones to the
+    /// current server.
     pub(super) fn adopt_restrictions(&mut self, journal: &Journal) {
-        // A server hands each restriction over only once, so those that this client already holds must not be resent.
+        // A server hands each restriction over only once, so those that this client already holds
+        // must not be resent.
         let keys = journal.restrictions().map(|restriction| restriction.key);
         let new_keys: BTreeSet<Key> =
             keys.filter(|key| !self.restrictions.all.contains_key(key)).collect();
@@ -360,66 +419,73 @@ impl Client {
 
         let Phase::Attached(session) = &self.phase else { return };
         let minor = session.minor;
+        let is_known_present = false;
         for key in new_keys {
             self.restrictions.is_arriving = true;
-            self.bring_restriction(key, minor, false);
+            self.bring_restriction(key, minor, is_known_present);
         }
     }
 
-    /// Makes sure that the current server, of version `minor`, has a restriction and reports when it is replicated.
-    /// `is_present` says whether the server is known to have it already.
-    fn bring_restriction(&mut self, key: Key, minor: u16, is_present: bool) {
+    /// Establishes a restriction's [`Presence`] at the current server, by resending or checking it
+    /// if necessary. If the server can report when the restriction is replicated, it is asked to.
+    /// `is_known_present` says whether the server is known to have the restriction already.
+    fn bring_restriction(&mut self, key: Key, minor: u16, is_known_present: bool) {
         let Some(restriction) = self.restrictions.all.get(&key).cloned() else { return };
         let rooms = restriction.dependent_rooms();
         let can_watch = minor >= CHANGE_STATUS_SINCE;
         let can_resend = minor >= MAJORITY_SINCE;
 
-        let state = if is_present {
-            State::Present
+        let presence = if is_known_present {
+            Presence::Present
         } else if can_resend && let Some(sealed) = restriction.sealed {
-            State::Resending(self.queue_own_request(&ResendRestriction { sealed }))
-        } else if let State::Missing(held) = restriction.state {
-            // Losing the last connection has queued these messages for sending again.
+            Presence::Resending(self.queue_own_request(&ResendRestriction { sealed }))
+        } else if let Presence::Missing(held) = restriction.presence {
+            // The restriction was already missing at the previous server. Losing that connection
+            // has queued the held messages for sending, so hold them back again.
             self.outbox.hold_back(&held);
-            State::Missing(held)
+            Presence::Missing(held)
         } else if can_watch {
-            State::Checking(self.watch_restriction(key, &rooms, minor))
+            Presence::Checking(self.watch_restriction(key, &rooms, minor))
         } else {
             self.on_restriction_missing(key);
             return;
         };
 
-        // In the other states, a request about the restriction is queued already.
-        if can_watch && matches!(state, State::Present | State::Missing(_)) {
+        // For `Resending` and `Checking`, a request about the restriction is queued already.
+        if can_watch && matches!(presence, Presence::Present | Presence::Missing(_)) {
             self.watch_restriction(key, &rooms, minor);
         }
         if let Some(restriction) = self.restrictions.all.get_mut(&key) {
-            restriction.state = state;
+            restriction.presence = presence;
         }
     }
 
-    /// Asks a server of version `minor` for a restriction's status, and for the names of its rooms if it can give them.
+    /// Asks the server for a restriction's status, and for the names of its rooms if the server is
+    /// new enough. Returns the request's ID.
     fn watch_restriction(&mut self, key: Key, rooms: &[RoomId], minor: u16) -> RequestId {
         if minor >= MAJORITY_SINCE {
             self.queue_own_request(&WatchRestriction::new(key, rooms.to_vec()))
         } else {
-            self.queue_own_request(&WatchChange::new(Mid::default(), key))
+            self.queue_own_request(&WatchChange::new(NO_CHANGE_ID, key))
         }
     }
 
-    /// Brings the journal's restrictions up to date. After a restart, the client may first reach a server that lacks
-    /// them, while its user still relies on them.
+    /// Brings the journal's restrictions up to date. After a restart, the client may first reach a
+    /// server that lacks them, while its user still relies on them.
     pub(super) fn journal_restrictions(&mut self) {
         let Restrictions { all, journaled, .. } = &mut self.restrictions;
 
+        // Record the end of each restriction that the client no longer tracks.
         for (key, _) in journaled.extract_if(.., |key, _| !all.contains_key(key)) {
             self.outbox.add_notes(restriction_end_notes(key));
         }
 
+        // Record each element of `dependents` that is new, or whose room has other names now.
         for (key, restriction) in all {
             let recorded = journaled.entry(*key).or_default();
             for dependents in &restriction.dependents {
-                if recorded.insert((*dependents, restriction.names_of(*dependents))) {
+                let is_new = recorded.insert((*dependents, restriction.names_of(*dependents)));
+                if is_new {
                     let update = restriction.to_update(*key, *dependents);
                     self.outbox.add_notes(restriction_notes(&update));
                 }
@@ -427,15 +493,17 @@ impl Client {
         }
     }
 
-    /// Queues one of the client's own requests, which has no ticket, and returns its ID.
+    /// Queues a request that the client makes for itself, and returns its ID.
     fn queue_own_request<F: Feature>(&mut self, feature: &F) -> RequestId {
         let id = self.request_id();
-        let request = OutgoingRequest::feature(feature, Mid::default());
+        let request = OutgoingRequest::feature(feature, NO_CHANGE_ID);
+        // The request has no ticket, no room and no deadline.
         self.requests.insert(id, None, request, None, None);
         id
     }
 
-    /// Lets all other requests proceed, once it is clear which restrictions the new server has.
+    /// Ends the arrival if it is clear which restrictions the new server has. Messages and other
+    /// requests can then proceed, and the client resumes its other unreplicated changes.
     pub(super) fn finish_arriving(&mut self, now: Time, minor: u16) {
         let restrictions = &mut self.restrictions;
         if restrictions.is_arriving && !restrictions.has_open_requests() {
@@ -449,31 +517,35 @@ impl Client {
     pub(super) fn on_restriction_done(&mut self, request: RequestId) {
         let Some(key) = self.restrictions.key_of(request) else { return };
         let Some(restriction) = self.restrictions.all.get(&key) else { return };
-        if restriction.state != State::Resending(request) {
+        if restriction.presence != Presence::Resending(request) {
             return;
         }
 
-        // The old key is no longer needed. The server has handed over its own event for the restriction, unless that
-        // event is replicated already.
+        // The server has written the restriction as a new event. It has handed that over under the
+        // new event's key, unless the event is replicated already. So the old key is no longer
+        // needed.
         self.restrictions.all.remove(&key);
     }
 
-    /// Handles a permanent rejection. It is ignored unless its request resent or checked a restriction.
+    /// Handles a permanent rejection. It is ignored unless its request resent or checked a
+    /// restriction.
     pub(super) fn on_restriction_refused(&mut self, request: RequestId) {
         if let Some(key) = self.restrictions.key_of(request) {
             self.on_restriction_missing(key);
         }
     }
 
-    /// Handles the status of a change. It is ignored unless the change is a known restriction.
+    /// Handles the server's report of how durable a change is. It is ignored unless the change is a
+    /// known restriction.
     pub(super) fn on_restriction_status(&mut self, key: Key, level: Option<Level>) {
         let Some(restriction) = self.restrictions.all.get(&key) else { return };
-        match (level, &restriction.state) {
-            (Some(Level::Stored), State::Checking(_)) => self.on_restriction_missing(key),
+        match (level, &restriction.presence) {
+            // The check has found that the restriction is still not replicated.
+            (Some(Level::Stored), Presence::Checking(_)) => self.on_restriction_missing(key),
             (Some(Level::Replicated), _) => {
                 let held = self.remove_restriction(key);
 
-                // A message can rely on several restrictions.
+                // Release only the messages that no other restriction holds back.
                 let restrictions = &self.restrictions;
                 let released = held.into_iter().filter(|mid| !restrictions.is_held_back(*mid));
                 self.outbox.release_held(released);
@@ -482,25 +554,27 @@ impl Client {
         }
     }
 
-    /// Lets the user decide about the messages that relied on a restriction which no server has any more.
+    /// Handles a restriction that no server has any more, because its only disk was lost. The
+    /// messages that were held back for it fail, so that the user can decide about them.
     pub(super) fn on_restriction_lost(&mut self, key: Key) {
         let Some(restriction) = self.restrictions.all.get_mut(&key) else { return };
-        let State::Missing(held) = &mut restriction.state else {
+        let Presence::Missing(held) = &mut restriction.presence else {
             self.restrictions.all.remove(&key);
             return;
         };
         let held = std::mem::take(held);
 
-        // The user may not see these failures. Unless they were warned before, keep the restriction, so that their
-        // next message is refused too.
+        // The user may not see these failures. Unless they were warned before, keep the
+        // restriction, so that their next message is refused too.
         if restriction.is_user_warned {
             self.restrictions.all.remove(&key);
         }
         self.fail_dependents(held);
     }
 
-    /// Refuses the first new message that relies on a missing restriction, because the user may think that the
-    /// restriction is in force.
+    /// Refuses a new message with this destination if it may rely on a missing restriction, because
+    /// the user may think that the restriction is in force. The refusal is recorded as a warning,
+    /// so a second attempt passes. Missing restrictions that no longer matter are forgotten.
     pub(super) fn check_restrictions(
         &mut self,
         to: &Target,
@@ -508,24 +582,27 @@ impl Client {
     ) -> Result<(), Failure> {
         let mut must_refuse = false;
         self.restrictions.all.retain(|_, restriction| {
-            let State::Missing(held) = &restriction.state else { return true };
+            let Presence::Missing(held) = &restriction.presence else { return true };
             let holds_messages = !held.is_empty();
-            if !restriction.is_user_warned && restriction.may_be_meant(&self.rooms, to, room) {
+            if !restriction.is_user_warned && restriction.may_be_intended_for(&self.rooms, to, room)
+            {
                 restriction.note_refusal(&self.rooms, to, room);
                 must_refuse = true;
             }
 
-            // Once the user is warned, a missing restriction only matters to the messages that it holds back.
+            // Once the user is warned, a missing restriction only matters to the messages that it
+            // holds back.
             holds_messages || !restriction.is_user_warned
         });
 
         if must_refuse {
-            return Err(Failure::Refused(Code::Conflict, self.held_back_reason()));
+            return Err(Failure::Refused(Code::Conflict, self.missing_restriction_reason()));
         }
         Ok(())
     }
 
-    /// Applies [`Self::check_restrictions`] to the other requests that publish a text.
+    /// Applies [`Self::check_restrictions`] to the pending requests that publish a text without
+    /// being a message, and fails those that it refuses.
     pub(super) fn check_pending_texts(&mut self) {
         if self.restrictions.is_arriving || !self.restrictions.is_any_missing() {
             return;
@@ -533,17 +610,20 @@ impl Client {
 
         for (request, Destination { to, room }) in self.pending_texts() {
             let may_be_applied = self.requests.may_be_applied(request);
-            if self.check_restrictions(&to, room).is_err()
-                && let Some((Some(ticket), _)) = self.requests.take(request)
-            {
-                let failure =
-                    Failure::refused(Code::Conflict, self.held_back_reason(), may_be_applied);
-                self.fail(ticket, failure, None);
+            let is_allowed = self.check_restrictions(&to, room).is_ok();
+            if is_allowed {
+                continue;
             }
+
+            let Some((Some(ticket), _)) = self.requests.take(request) else { continue };
+            let failure =
+                Failure::refused(Code::Conflict, self.missing_restriction_reason(), may_be_applied);
+            self.fail(ticket, failure, None);
         }
     }
 
-    /// The pending edits, scheduled messages and topic changes, each with the destination of its text.
+    /// The pending edits, scheduled messages and topic changes, each with the destination of its
+    /// text.
     fn pending_texts(&self) -> Vec<(RequestId, Destination)> {
         let mut texts = Vec::new();
 
@@ -572,15 +652,15 @@ impl Client {
 
     /// Forgets a restriction, and returns the messages that were held back for it.
     fn remove_restriction(&mut self, key: Key) -> BTreeSet<Mid> {
-        match self.restrictions.all.remove(&key).map(|restriction| restriction.state) {
-            Some(State::Missing(held)) => held,
+        match self.restrictions.all.remove(&key).map(|restriction| restriction.presence) {
+            Some(Presence::Missing(held)) => held,
             _ => BTreeSet::new(),
         }
     }
 
-    /// Handles a restriction that the current server lacks, by keeping its dependents from that server. Stored messages
-    /// reach the server by replication, together with the restriction, so they only wait. The other messages fail, and
-    /// the user decides about them.
+    /// Handles a restriction that the current server lacks, by keeping its dependents from that
+    /// server. Stored messages reach the server by replication, together with the restriction, so
+    /// they only wait. The other messages fail, and the user decides about them.
     fn on_restriction_missing(&mut self, key: Key) {
         let Some(mut restriction) = self.restrictions.all.remove(&key) else { return };
         if bug!(DependentMessageResent) {
@@ -592,7 +672,8 @@ impl Client {
             .outbox
             .stored_and_unanswered(|to, room| restriction.may_be_relied_on(rooms, to, room));
 
-        // The failure of a message from an earlier run is no warning, because the user may not be looking.
+        // The unanswered messages are about to fail, which warns the user. A message that was
+        // restored from an earlier run doesn't count, because the user may not be looking.
         let mut unanswered_tickets =
             unanswered.iter().filter_map(|mid| self.outbox.ticket_of(*mid));
         restriction.is_user_warned = unanswered_tickets.any(|ticket| !ticket.is_restored());
@@ -601,34 +682,38 @@ impl Client {
         self.fail_dependents(unanswered);
         self.hold_back_stored(&stored);
 
+        // Keep the restriction only while it holds messages back, or has yet to warn the user.
         let must_warn_later = restriction.has_dependents() && !restriction.is_user_warned;
         if !stored.is_empty() || must_warn_later {
-            restriction.state = State::Missing(stored);
+            restriction.presence = Presence::Missing(stored);
             self.restrictions.all.insert(key, restriction);
         }
     }
 
-    /// Fails the drafts that may rely on a missing restriction, and records what the user has thereby been warned about.
+    /// Fails the *drafts*, the messages that have no ID yet, if they may rely on a missing
+    /// restriction. Records in the restriction what the user has thereby been warned about.
     fn refuse_dependent_drafts(&mut self, restriction: &mut Restriction) {
         let rooms = &self.rooms;
         let drafts =
-            self.outbox.remove_drafts(|to, room| restriction.may_be_meant(rooms, to, room));
+            self.outbox.remove_drafts(|to, room| restriction.may_be_intended_for(rooms, to, room));
 
-        // Drafts that were refused for another restriction during this arrival count as a warning for this one too.
+        // Drafts that were refused for another restriction during this arrival count as a warning
+        // for this one too.
         let refused = &mut self.restrictions.refused_on_arrival;
-        let new_drafts = drafts.iter().filter(|(ticket, _)| !ticket.is_restored());
-        refused.extend(new_drafts.map(|(_, destination)| destination.clone()));
+        let drafts_of_this_run = drafts.iter().filter(|(ticket, _)| !ticket.is_restored());
+        refused.extend(drafts_of_this_run.map(|(_, destination)| destination.clone()));
         for Destination { to, room } in refused {
             restriction.note_refusal(rooms, to, *room);
         }
 
         for (ticket, _) in drafts {
-            let failure = Failure::Refused(Code::Conflict, self.held_back_reason());
+            let failure = Failure::Refused(Code::Conflict, self.missing_restriction_reason());
             self.emit(ClientEvent::Failed { ticket, failure });
         }
     }
 
-    /// Keeps stored messages from being resent. The user is notified only once, even if several restrictions are missing.
+    /// Keeps stored messages from being resent. The user is notified only once, even if several
+    /// restrictions are missing.
     fn hold_back_stored(&mut self, stored: &BTreeSet<Mid>) {
         let is_first_held = !stored.is_empty()
             && !self.restrictions.all.values().any(Restriction::holds_messages_back);
@@ -643,19 +728,23 @@ impl Client {
         }
     }
 
-    /// Abandons these messages and reports their failure, so that the user can decide whether to send them again.
+    /// Abandons these messages and reports their failure, so that the user can decide whether to
+    /// send them again.
     fn fail_dependents(&mut self, messages: BTreeSet<Mid>) {
         for mid in messages {
             let Some(RejectedMessage { ticket, maybe_accepted, .. }) = self.outbox.abandon(mid)
             else {
                 continue;
             };
-            let failure = Failure::refused(Code::Conflict, self.held_back_reason(), maybe_accepted);
+            let failure =
+                Failure::refused(Code::Conflict, self.missing_restriction_reason(), maybe_accepted);
             self.emit(ClientEvent::Failed { ticket, failure });
         }
     }
 
-    fn held_back_reason(&mut self) -> String {
+    /// Returns the English reason for a failure that a missing restriction causes, and remembers
+    /// the text so that the application can translate it.
+    fn missing_restriction_reason(&mut self) -> String {
         self.texts.note(text!(
             "message-held-back",
             "a recent ban or change of access is not in force on this server; check who can read this \

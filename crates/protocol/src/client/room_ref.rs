@@ -1,6 +1,11 @@
-//! Binds a room name to the room that was open under that name when the application used it. The
-//! room is then addressed by id, so that nothing reaches another room that has taken the name
-//! since.
+//! Addresses a room by its ID as well as its name.
+//!
+//! An application names rooms, but a name can pass to another room after a rename or a deletion. So
+//! the client remembers which room was open under a name when the application used it. A message to
+//! `lobby` that is resent later then still goes to the original room.
+//!
+//! Requests have only a string for the room. That *room reference* is either a plain name, or `#ID
+//! name` as [`by_id`] builds it.
 
 use crate::types::id::RoomId;
 use crate::types::strings::name::fold;
@@ -15,7 +20,8 @@ pub(super) struct RoomRef<'a> {
 }
 
 impl RoomRef<'_> {
-    /// Encodes the reference for a server of version `minor`. Older servers have no renamed rooms.
+    /// Builds the room reference for a server whose protocol version is `minor`. A server that is
+    /// too old for IDs gets only the name, which is safe because it has no renamed rooms.
     pub(super) fn encode(self, minor: u16) -> String {
         match self.room {
             Some(room) if minor >= IDS_SINCE => by_id(room, self.name),
@@ -23,7 +29,8 @@ impl RoomRef<'_> {
         }
     }
 
-    /// Whether both refer to the same room.
+    /// Whether both refer to the same room. Unless both have an ID, their names are compared,
+    /// ignoring case.
     pub(super) fn is_same_room(self, other: RoomRef<'_>) -> bool {
         match (self.room, other.room) {
             (Some(room), Some(other)) => room == other,
@@ -33,18 +40,22 @@ impl RoomRef<'_> {
 }
 
 /// Returns the string with which an application refers to a room that it had open, possibly before
-/// a restart: the name if the id is derived from it, otherwise the id. The ids of private groups
-/// and renamed rooms are not derived from their names, and a server that does not know them may
-/// have another room with that name.
+/// a restart.
+///
+/// The string is just the name if the room's ID is derived from that name. Otherwise it includes
+/// the ID. That is the case for private groups and renamed rooms: a server that doesn't know such a
+/// room yet may have another room with the same name.
 pub fn named(room: RoomId, name: &str) -> String {
-    let follows = RoomId::public(name);
-    if room == follows || room == follows.successor() {
+    // The first room with a name has the derived ID, and the next one has that ID's successor.
+    let derived = RoomId::public(name);
+    if room == derived || room == derived.successor() {
         return name.to_owned();
     }
     by_id(room, name)
 }
 
-/// Encodes a target for a server of version `minor`. A room target is bound to `room`.
+/// Encodes a target for a server whose protocol version is `minor`. If the target is a room, `room`
+/// is its ID, as far as the client knows it.
 pub(super) fn encode_target(to: &Target, room: Option<RoomId>, minor: u16) -> Target {
     match to {
         Target::Room(name) => Target::Room(RoomRef { name, room }.encode(minor)),

@@ -1,7 +1,19 @@
 //! The client's session with one server, once that server has answered the attach.
 //!
-//! The client pings a quiet server, and fails over if it stays silent. This module also passes each
-//! *item*, which is a response or an update from the server, to its handler.
+//! This module has two jobs:
+//!
+//! - It passes each *item*, which is a response or an update from the server, to its handler.
+//! - It checks that the server is alive. The client pings a quiet server, and fails over if the
+//!   server stays silent. The timeouts grow with the round trip, which the pings measure.
+//!
+//! Three things modify that check:
+//!
+//! - *Grace* is extra time that the server gets when the client itself runs late, because the
+//!   server's items may then be waiting unread on this host.
+//! - A client is *resting* while it is in the background and waits for nothing. It then pings
+//!   rarely.
+//! - A *hint* is the kernel's report that nothing listens at the server's port. The client verifies
+//!   it with a *probe*: a ping with a short timeout.
 
 use std::time::Duration;
 
@@ -28,33 +40,43 @@ use super::request::Answer;
 use super::{Client, Phase};
 
 /// How long to wait for a server whose process is alive but does not respond. Under full load
-/// responses take many seconds, and failing over adds load to the other servers. By this time the
-/// watchdog has ended a stuck server.
+/// responses take many seconds, and failing over adds load to the other servers. By this time a
+/// stuck server's own watchdog has ended it.
 const UNRESPONSIVE_MAX: Duration = Duration::from_secs(30);
-/// Delays up to this are normal timer jitter.
+/// A timer that fires at most this late shows normal jitter, and earns the server no grace.
 const TIMER_TOLERANCE: Duration = Duration::from_millis(20);
-/// Input passes through two more tasks before it arrives here, each as late as this one.
-const TASKS: u32 = 3;
-/// The maximum grace that a server gets because this host is slow. Together with the two seconds of
-/// silence, this equals QUIC's idle timeout.
+/// The number of tasks that an input passes through: the one that runs the client, and two before
+/// it. If the client's task runs late, each of the others is assumed to be as late.
+const TASKS_PER_INPUT: u32 = 3;
+/// The maximum grace. Together with the two seconds for which a server may be silent by default, it
+/// equals QUIC's idle timeout.
 const GRACE_MAX: Duration = Duration::from_secs(8);
 
-/// How often an idle client in the background pings. The pings keep a NAT's mapping alive.
-const RESTING_PING: Duration = Duration::from_secs(25);
-/// How long such a ping may take, at least. A radio may have to wake up.
-const RESTING_RESPONSE: Duration = Duration::from_secs(10);
+/// How often a resting client pings. The pings keep a NAT's mapping alive.
+const RESTING_PING_PERIOD: Duration = Duration::from_secs(25);
+/// The least time that a resting client waits for a ping's response. A phone's radio may have to
+/// wake up first.
+const RESTING_PING_TIMEOUT_MIN: Duration = Duration::from_secs(10);
 
 /// Which part of the item stream the session is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StreamPhase {
-    /// Missed entries may still be replayed room by room, so one entry does not imply those before
-    /// it.
+    /// The server may still be sending the entries that the client missed. It sends them room by
+    /// room, so an entry doesn't prove that the earlier ones of its log have arrived.
     Replay,
-    /// A token has arrived. From now on entries arrive in log order.
+    /// The first token has arrived, which ends the replay. From now on, entries arrive in log
+    /// order.
     Live,
 }
 
-/// A connection whose attach was answered.
+/// A ping that has not been answered yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct PendingPing {
+    request: RequestId,
+    sent_at: Time,
+}
+
+/// The state of a connection whose attach was answered.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Session {
     pub(super) conn: Conn,
@@ -62,31 +84,35 @@ pub(super) struct Session {
     pub(super) server: ServerName,
     /// The server's minor version of the protocol.
     pub(super) minor: u16,
+    /// When the session began.
     pub(super) since: Time,
     /// When the last item arrived.
     heard_at: Time,
     /// When the server's process last acknowledged a packet.
     acked_at: Time,
-    /// Extra time before the server counts as silent, because this side was late itself.
+    /// The grace that has accumulated since the last item.
     grace: Duration,
     pub(super) stream: StreamPhase,
-    /// The request that ends the session, and until when its response is awaited.
+    /// The ID of the request that ends the session, and the deadline for its response. `None`
+    /// unless the client is detaching.
     pub(super) detach: Option<(RequestId, Time)>,
-    /// The last ping and when it was sent, until it is answered.
-    pinged: Option<(RequestId, Time)>,
+    /// The last ping, until it is answered.
+    newest_ping: Option<PendingPing>,
     /// When the last ping was sent, even if it has been answered.
     pinged_at: Time,
-    /// The deadline of the ping sent after a hint that the server is dead: see [`Client::on_hint`].
+    /// The deadline for the response to a probe, while one is running: see [`Client::on_hint`].
     probe_until: Option<Time>,
-    /// The oldest unanswered ping, which measures a round trip that is longer than the ping period.
-    timed: Option<(RequestId, Time)>,
+    /// An unanswered ping that later pings do not replace. If the round trip is longer than the
+    /// ping period, `newest_ping` is always replaced before its response arrives, and this ping
+    /// measures the round trip instead.
+    oldest_ping: Option<PendingPing>,
     pub(super) round_trip: RoundTrip,
     /// How long the attach took, which stands in for the round trip until that is measured.
     pub(super) attach_time: Duration,
     /// Whether the client is in the background and waits for nothing.
     pub(super) is_resting: bool,
-    /// Until when nothing is sent, because the server is cut off and a better one may answer at
-    /// once.
+    /// Until when the client sends nothing, because it is looking for a better server. This is set
+    /// if the server was cut off from the majority at the attach.
     pub(super) looks_until: Option<Time>,
 }
 
@@ -103,10 +129,10 @@ impl Session {
             grace: Duration::ZERO,
             stream: StreamPhase::Replay,
             detach: None,
-            pinged: None,
+            newest_ping: None,
             pinged_at: now,
             probe_until: None,
-            timed: None,
+            oldest_ping: None,
             round_trip: RoundTrip::default(),
             attach_time: Duration::ZERO,
             is_resting: false,
@@ -114,7 +140,7 @@ impl Session {
         }
     }
 
-    /// Records that an item arrived.
+    /// Restarts the silence timeout, as when an item has arrived.
     pub(super) fn record_traffic(&mut self, now: Time) {
         self.heard_at = now;
         self.grace = Duration::ZERO;
@@ -126,12 +152,13 @@ impl Session {
         self.acked_at = now;
     }
 
-    /// Extends the silence deadline if this call is late, because items received meanwhile may not
-    /// have been handled yet.
+    /// Adds grace if the client is running late. `ran_at` is when it last ran.
     pub(super) fn add_grace(&mut self, now: Time, timing: &Timing, ran_at: Time) {
-        let late = now.since(self.next_deadline(timing).max(ran_at));
-        if late > TIMER_TOLERANCE {
-            self.grace = (self.grace + late * TASKS).min(GRACE_MAX);
+        // Any lateness before the last run has been counted already.
+        let due_at = self.next_deadline(timing).max(ran_at);
+        let lateness = now.since(due_at);
+        if lateness > TIMER_TOLERANCE {
+            self.grace = (self.grace + lateness * TASKS_PER_INPUT).min(GRACE_MAX);
         }
     }
 
@@ -144,39 +171,43 @@ impl Session {
         }
     }
 
+    /// How long the server may be quiet before it is pinged.
     pub(super) fn ping_period(&self, timing: &Timing) -> Duration {
         if self.is_resting {
-            RESTING_PING.max(timing.ping)
+            RESTING_PING_PERIOD.max(timing.ping)
         } else {
             self.round_trip.ping_period(timing.ping)
         }
     }
 
-    /// How long the server may be silent. A packet may be lost twice.
-    fn silence(&self, timing: &Timing) -> Duration {
+    /// How long the server may be silent before the client leaves it, without grace.
+    fn silence_allowed(&self, timing: &Timing) -> Duration {
+        // Eight response times leave room for a packet that is lost twice.
         let silence = timing.silence.max(self.response_time() * 8);
         if self.is_resting {
-            self.ping_period(timing) + silence.max(RESTING_RESPONSE)
+            self.ping_period(timing) + silence.max(RESTING_PING_TIMEOUT_MIN)
         } else {
             silence
         }
     }
 
     /// When to leave the server if nothing arrives.
-    fn silent_at(&self, timing: &Timing) -> Time {
-        let silence = self.silence(timing);
+    fn leave_at(&self, timing: &Timing) -> Time {
+        let silence = self.silence_allowed(timing);
         let silent_at = self.heard_at.max(self.acked_at) + silence;
         // Acknowledgements without any item keep the client here only for a limited time.
         let unresponsive_at = self.heard_at + UNRESPONSIVE_MAX.max(silence);
         silent_at.min(unresponsive_at) + self.grace
     }
 
+    /// When the next ping is due.
     fn ping_at(&self, timing: &Timing) -> Time {
         self.heard_at.max(self.pinged_at) + self.ping_period(timing)
     }
 
+    /// When [`Client::on_session_timeout`] next has something to do.
     pub(super) fn next_deadline(&self, timing: &Timing) -> Time {
-        let mut deadline = self.silent_at(timing).min(self.ping_at(timing));
+        let mut deadline = self.leave_at(timing).min(self.ping_at(timing));
         if let Some(until) = self.probe_until {
             deadline = deadline.min(until);
         }
@@ -188,6 +219,8 @@ impl Session {
 }
 
 impl Client {
+    /// Acts on a deadline of the session that has passed: finishes a detach, leaves a dead or
+    /// silent server, or sends a ping.
     pub(super) fn on_session_timeout(&mut self, now: Time) {
         let Phase::Attached(session) = &self.phase else { return };
         let timing = &self.config.timing;
@@ -197,7 +230,7 @@ impl Client {
         if session.probe_until.is_some_and(|until| until <= now) {
             return self.fail_over(now, LostWhy::Dead);
         }
-        if session.silent_at(timing) <= now {
+        if session.leave_at(timing) <= now {
             return self.fail_over(now, LostWhy::Silent);
         }
 
@@ -209,21 +242,23 @@ impl Client {
     pub(super) fn ping(&mut self, now: Time) {
         let request = self.request_id();
         let Phase::Attached(session) = &mut self.phase else { return };
-        session.pinged = Some((request, now));
+        let ping = PendingPing { request, sent_at: now };
+        session.newest_ping = Some(ping);
         session.pinged_at = now;
-        session.timed.get_or_insert((request, now));
+        session.oldest_ping.get_or_insert(ping);
+
         let conn = session.conn;
         self.send(conn, Request::Ping(Plain { request }));
     }
 
     /// Handles the kernel's hint that nothing listens at the server's port. Anyone can forge that
-    /// packet, so an attached or attaching server gets a ping with a short timeout, and a handshake
-    /// gets a short time to complete.
+    /// packet, so the server gets a short time to prove that it is alive. During a dial it has to
+    /// complete the handshake, and after that it has to answer a ping.
     pub(super) fn on_hint(&mut self, now: Time, conn: Conn) {
         match &mut self.phase {
             Phase::Attached(session) if session.conn == conn && session.probe_until.is_none() => {
-                let probe = self.config.timing.probe.max(session.round_trip.smoothed * 2);
-                session.probe_until = Some(now + probe);
+                let timeout = self.config.timing.probe.max(session.round_trip.smoothed * 2);
+                session.probe_until = Some(now + timeout);
                 self.ping(now);
             }
             Phase::Dialing { conn: dialed, probe_until, .. }
@@ -242,11 +277,13 @@ impl Client {
         }
     }
 
+    /// Handles a server's request that the client move to one of the servers in `moving`.
     pub(super) fn on_leaving(&mut self, now: Time, moving: &Moving) {
         self.dialer.prefer(now, &moving.servers);
         self.fail_over(now, LostWhy::Leaving);
     }
 
+    /// Passes an item to its handler, and then sends whatever has become ready to send (`pump`).
     pub(super) fn on_session_item(&mut self, now: Time, item: Item) {
         match item {
             // A second response to one attach is a harmless server bug.
@@ -254,18 +291,21 @@ impl Client {
             Item::Refused(refused) => self.on_refused(now, refused),
             Item::Done(done) => self.on_done(done),
             Item::Sent(sent) => {
+                // A server accepts messages again, so the next time that none does is news.
                 self.hold_reported = false;
                 self.advance_cursor(now, sent.key);
-                if let Some(to) = sent.to {
-                    self.outbox.resolve(sent.mid, to);
+                // A retry of a direct message must go to this account, even if its nickname
+                // changes.
+                if let Some(recipient) = sent.to {
+                    self.outbox.resolve(sent.mid, recipient);
                 }
-                let settled = self.outbox.sent(&sent);
-                self.emit_progress(now, settled);
+                let progress = self.outbox.sent(&sent);
+                self.emit_progress(now, progress);
             }
             Item::Replicated(replicated) => {
                 for (mid, replicas) in replicated.mids {
-                    let settled = self.outbox.replicated(mid, replicas);
-                    self.emit_progress(now, settled);
+                    let progress = self.outbox.replicated(mid, replicas);
+                    self.emit_progress(now, progress);
                 }
             }
             Item::RoomOpened(mut opened) => {
@@ -281,6 +321,8 @@ impl Client {
             Item::Event(shown) => self.on_shown(now, shown),
             Item::Moved(moved) => self.on_moved(now, moved),
             Item::Page(mut page) => {
+                // The page is for a refetch of entries that the server skipped, or for the
+                // application.
                 if self.rereads.expects(page.request) {
                     self.on_refetch_page(now, page);
                 } else {
@@ -306,7 +348,7 @@ impl Client {
             Item::Leaving(moving) => return self.on_leaving(now, &moving),
             Item::Pong(pong) => self.on_pong(now, pong),
             Item::Fact(update) => self.on_session_update(now, update),
-            // Only requested without an account.
+            // This answers a request to check the server's disk, which this client never sends.
             Item::Verified(_) => {}
         }
         self.pump(now);
@@ -315,7 +357,9 @@ impl Client {
     /// Handles an update, and passes it on to the application unless it is only for the client
     /// itself.
     fn on_session_update(&mut self, now: Time, update: RawUpdate) {
-        if self.texts.on_update(&update) {
+        // These two kinds of update only add details to an item that follows.
+        let was_text_code = self.texts.on_update(&update);
+        if was_text_code {
             return;
         }
         if let Some(detail) = RefusalDetail::read(&update) {
@@ -327,14 +371,15 @@ impl Client {
             self.on_sites(now, sites);
         }
         self.rooms.on_update(&update);
-        if !self.on_own_update(now, &update) {
+        let was_internal = self.on_internal_update(now, &update);
+        if !was_internal {
             self.emit_update(update);
         }
     }
 
-    /// Handles an update if it is for this state machine and not for the application, and returns
-    /// whether it was.
-    fn on_own_update(&mut self, now: Time, update: &RawUpdate) -> bool {
+    /// Handles the updates about majorities, restrictions and the durability of changes, which are
+    /// not passed on as they are. Returns whether the update was one of those.
+    fn on_internal_update(&mut self, now: Time, update: &RawUpdate) -> bool {
         if let Some(status) = MajorityStatus::read(update) {
             self.on_majority_status(now, status);
         } else if let Some(restriction) = UnreplicatedRestriction::read(update) {
@@ -353,32 +398,34 @@ impl Client {
         true
     }
 
-    /// Reports a message's new state to the application.
-    fn emit_progress(&mut self, now: Time, settled: Option<MessageProgress>) {
+    /// Reports to the application that a message has reached a new durability level. Does nothing
+    /// if `progress` is `None`.
+    fn emit_progress(&mut self, now: Time, progress: Option<MessageProgress>) {
         let Phase::Attached(session) = &self.phase else { return };
-        let Some(settled) = settled else { return };
+        let Some(progress) = progress else { return };
         let state = MessageState {
-            ticket: settled.ticket,
-            mid: settled.mid,
-            room: settled.room,
-            key: settled.key,
-            level: settled.level,
-            replicas: settled.replicas,
+            ticket: progress.ticket,
+            mid: progress.mid,
+            room: progress.room,
+            key: progress.key,
+            level: progress.level,
+            replicas: progress.replicas,
             server: session.server.clone(),
-            elapsed: now.since(settled.at),
+            elapsed: now.since(progress.at),
         };
         self.emit(ClientEvent::Message(state));
     }
 
+    /// Completes a pending request, and reports the answer if the application made that request.
     pub(super) fn answer(&mut self, request: RequestId, answer: Answer) {
         if let Some((ticket, _)) = self.requests.answered(request) {
             self.emit(ClientEvent::Answered { ticket, answer });
         }
     }
 
-    /// Collects the parts of a long response.
-    fn answer_part(&mut self, request: RequestId, more: bool, part: Answer) {
-        if more {
+    /// Collects one part of a long response, and completes the request with the last part.
+    fn answer_part(&mut self, request: RequestId, has_more_parts: bool, part: Answer) {
+        if has_more_parts {
             self.requests.part(request, part);
         } else {
             let whole = self.requests.whole(request, part);
@@ -386,6 +433,7 @@ impl Client {
         }
     }
 
+    /// Handles the response `Done`, with which a request succeeds without data.
     fn on_done(&mut self, done: Plain) {
         if let Phase::Attached(session) = &self.phase
             && session.detach.is_some_and(|(request, _)| request == done.request)
@@ -395,14 +443,16 @@ impl Client {
 
         self.on_restriction_done(done.request);
         let room = self.requests.room_of(done.request);
-        if let Some((ticket, outgoing)) = self.requests.answered(done.request) {
-            if let Some(legacy_request) = outgoing.as_legacy() {
-                self.rooms.done(legacy_request, room);
-            }
-            self.emit(ClientEvent::Answered { ticket, answer: Answer::Done });
+        let Some((ticket, outgoing)) = self.requests.answered(done.request) else { return };
+
+        // If the request closed a room, this records that.
+        if let Some(legacy_request) = outgoing.as_legacy() {
+            self.rooms.done(legacy_request, room);
         }
+        self.emit(ClientEvent::Answered { ticket, answer: Answer::Done });
     }
 
+    /// Hangs up, and ends the client without a failure.
     fn finish_detach(&mut self) {
         if let Phase::Attached(session) = &self.phase {
             self.outputs.push_back(Output::Hangup(session.conn));
@@ -414,38 +464,41 @@ impl Client {
     /// estimate of the server's clock.
     fn on_pong(&mut self, now: Time, pong: Pong) {
         let Phase::Attached(session) = &mut self.phase else { return };
-        let Some((newest_ping, newest_sent_at)) = session.pinged else { return };
+        let Some(newest) = session.newest_ping else { return };
 
-        // Pings are answered in order, so the response to an older one says nothing about a probe.
-        let is_newest = pong.request >= newest_ping;
-        let timed = session.timed.take_if(|(timed, _)| *timed <= pong.request);
-        let sent_at = if is_newest {
-            newest_sent_at
-        } else {
-            let Some((_, timed_sent_at)) = timed else { return };
-            timed_sent_at
-        };
+        // Pings are answered in order, so this response settles every ping up to its own. A
+        // response to an older ping than the newest says nothing about a probe.
+        let is_newest = pong.request >= newest.request;
+        let settled_oldest = session.oldest_ping.take_if(|oldest| oldest.request <= pong.request);
+        let measured = if is_newest { Some(newest) } else { settled_oldest };
+        let Some(measured) = measured else { return };
 
-        let sample = now.since(sent_at);
+        let sample = now.since(measured.sent_at);
         session.round_trip.add(sample);
         session.attach_time = Duration::ZERO;
         if !is_newest {
             return;
         }
 
-        session.pinged = None;
+        session.newest_ping = None;
         session.probe_until = None;
-        // A delay on the way there must not put message IDs into the server's future.
+
+        // The clock estimate (`tip`) adds half of `rtt` to the server's time. Keep `rtt` low, or a
+        // ping that was delayed on its way to the server would put message IDs into the server's
+        // future.
         let rtt = sample.min(session.round_trip.shortest).min(Duration::from_millis(SKEW_MAX_MS));
         self.tip.learn(now, pong.clock_ms, rtt, sample);
     }
 
-    /// Saves a token and advances the cursor by it. During a refetch the cursor has to wait.
+    /// Saves a new token, with which the client will next attach. The token also comes with a
+    /// vector of the events that the server has sent, by which the cursor advances. During a
+    /// refetch that has to wait, because some of those events are still missing.
     fn on_token(&mut self, token: TokenBytes) {
         self.token = token.token;
         let Phase::Attached(session) = &mut self.phase else { return };
         if self.rereads.is_empty() {
             session.stream = StreamPhase::Live;
+            // `base` is the part of the cursor that tokens have confirmed.
             self.base.join(&token.vector);
             self.cursor.join(&token.vector);
             self.rooms.covered();
@@ -454,16 +507,18 @@ impl Client {
         }
     }
 
+    /// Closes a room that the server has closed for this session, and tells the application.
     pub(super) fn on_room_closed(&mut self, closed: RoomClosed) {
         self.rereads.drop_room(closed.room);
         self.resume_cursor();
 
-        // The application may have requested this at a server that died before answering. Then only
-        // the request is answered and no event is emitted.
+        // The application may have asked to leave the room, at a server that died before answering.
+        // It will get the response to that request, and so needs no event.
         let id_of = |name: &str| self.rooms.id_of(name);
         let is_requested =
             closed.why == ClosedWhy::Left && self.requests.closes(closed.room, id_of);
-        if self.rooms.close(closed.room) && !is_requested {
+        let was_open = self.rooms.close(closed.room);
+        if was_open && !is_requested {
             self.emit(ClientEvent::RoomClosed(closed));
         }
     }

@@ -1,7 +1,8 @@
-//! Upgrading to a better connection to the same server, such as from TCP to QUIC.
+//! Switches to a better connection to the same server, such as from TCP to QUIC.
 //!
-//! The upgrade works like a failover, so nothing is lost. It waits until no response is pending,
-//! and the application is not notified of a lost connection.
+//! The *driver*, which does the client's I/O, reports when such a connection is ready, and uses it
+//! for the next dial. The client then hangs up, dials the same address and attaches again. That
+//! works like a failover, so nothing is lost, but the application is not told of a lost connection.
 
 use crate::types::time::Time;
 
@@ -9,6 +10,9 @@ use super::io::{Conn, Output};
 use super::{Client, Phase};
 
 impl Client {
+    /// Handles the driver's report that a better connection can replace `conn`. The client ignores
+    /// it while it is detaching, or has pending messages, requests or refetches (`rereads`). The
+    /// driver may repeat the report.
     pub(super) fn on_upgrade_available(&mut self, now: Time, conn: Conn) {
         let Phase::Attached(session) = &self.phase else { return };
         let is_busy = session.detach.is_some()
@@ -21,7 +25,7 @@ impl Client {
 
         let addr = session.addr.clone();
         self.outputs.push_back(Output::Hangup(conn));
-        // The pacing state belonged to the old connection.
+        // The outbox is empty, so this only resets its rate limiting for the new connection.
         self.outbox.lost();
         self.dial_addr(now, addr);
     }
