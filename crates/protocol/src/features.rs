@@ -1,10 +1,17 @@
-//! The declarations of features: the requests that users can make, and the updates that they receive.
+//! Declares the features: the requests that clients can make, and the updates that servers send
+//! them.
 //!
-//! A request is a type with the attribute `#[request(NUMBER, EFFECT)]`, and an update one with `#[update(NUMBER)]`. A
-//! number is never reused. A request that is answered with data also declares its `response`: see [`Query`].
-//! The core has a handler for each request, in a file of the same name.
+//! A request is a type with the attribute `#[request(NUMBER, EFFECT)]`, which implements
+//! [`Feature`] for it. An update is a type with `#[update(NUMBER)]`, which implements
+//! [`FeatureUpdate`]. The number identifies the type on the wire, and is never reused. A request
+//! that is answered with data also declares its `response`: see [`Query`]. The crate `chatty-core`
+//! handles each request, in a file with the same name as the one that declares it.
 //!
-//! Messages and requests about the session or server (attach, ping) are not features. They are in [`crate::wire`].
+//! The requests of the first release, such as [`Nick`] and [`Topic`], predate these attributes.
+//! They implement [`LegacyRequest`] instead.
+//!
+//! Plain messages and requests about the session or server (attach, ping) are not features. They
+//! are in [`crate::wire`].
 
 pub mod account;
 pub mod admin;
@@ -49,51 +56,54 @@ pub use timeline::mark_read::Mark;
 
 /// A type that is declared with `#[request]` or `#[update]`.
 pub trait Numbered {
-    /// The number.
+    /// The number in the attribute, which identifies the type on the wire.
     const WIRE_NUMBER: u16;
 }
 
-/// A request that clients send by number. A change that is retried after a failover is applied
-/// once.
+/// A request that clients send by number. `#[request]` implements this trait.
 pub trait Feature: Numbered + Serialize + DeserializeOwned {
-    /// Its number in [`RawRequest`](crate::wire::session::RawRequest).
+    /// The request's number in a [`RawRequest`](crate::wire::session::RawRequest).
     const NUMBER: u16 = Self::WIRE_NUMBER;
-    /// Whether it reads or changes state.
+    /// Whether the server has to recognize a retry of the request.
     const EFFECT: Effect;
-    /// Whether a client sends it only after its earlier messages, because it may refer to one.
+    /// Whether a client sends the request only after the messages that were submitted before it,
+    /// because the request may refer to one of them.
     const FOLLOWS_MESSAGES: bool = false;
 }
 
-/// An update that a feature sends to clients.
+/// An update that a feature sends to clients. `#[update]` implements this trait.
 pub trait FeatureUpdate: Numbered + Serialize + DeserializeOwned {
-    /// Its number in [`RawUpdate`].
+    /// The update's number in a [`RawUpdate`].
     const NUMBER: u16 = Self::WIRE_NUMBER;
 
-    /// Encodes it for the wire.
+    /// Serializes the update, and pairs it with its number.
     fn to_raw(&self) -> RawUpdate {
         RawUpdate { number: Self::NUMBER, what: to_bytes(self) }
     }
 
-    /// Encodes it as the item that a server sends.
+    /// Encodes the update as the item that a server sends.
     fn to_item(&self) -> Item {
         Item::Fact(self.to_raw())
     }
 
+    /// The former name of [`Self::to_raw`], which is kept because it was released.
     #[doc(hidden)]
     fn to_fact(&self) -> RawUpdate {
         self.to_raw()
     }
 
-    /// Decodes it, or returns `None` for another update. Trailing fields from newer servers are
-    /// ignored.
+    /// Decodes an update of this type. Returns `None` if `update` has another number or is
+    /// malformed. Trailing fields from newer servers are ignored.
     fn read(update: &RawUpdate) -> Option<Self> {
         if update.number != Self::NUMBER {
             return None;
         }
-        postcard::take_from_bytes(&update.what).ok().map(|(decoded, _)| decoded)
+        let (decoded, _trailing) = postcard::take_from_bytes(&update.what).ok()?;
+        Some(decoded)
     }
 }
 
+// The former name of the trait, which is kept because it was released.
 #[doc(hidden)]
 pub use FeatureUpdate as Tell;
 
@@ -106,20 +116,24 @@ pub enum Effect {
     Changes,
 }
 
+/// Defines the function `effect`, given the types of all requests.
 macro_rules! effect {
     ($($request:ty),*) => {
-        /// Whether the request with this number changes state.
+        /// The [`Effect`] of the request with this number. An unknown number counts as a change.
         #[doc(hidden)]
         #[deny(unreachable_patterns, reason = "two requests have the same number")]
         pub const fn effect(number: u16) -> Effect {
             match number {
                 $(<$request>::NUMBER => <$request>::EFFECT,)*
+                // Legacy requests declare no effect. These two read, and the others are changes.
                 History::NUMBER | Who::NUMBER => Effect::Reads,
                 _ => Effect::Changes,
             }
         }
     };
 }
+
+// `build.rs` generates `with_requests!`, which passes every `#[request]` type to a macro.
 with_requests!(effect);
 
 #[cfg(test)]

@@ -1,4 +1,11 @@
-//! API tokens: named credentials with which a program acts as an account over HTTP.
+//! Requests to create, list and revoke API tokens.
+//!
+//! An API token is a named credential with which a program acts as an account over HTTP. Its
+//! *secret* is the text that the program presents, and is shown only when the token is created. Its
+//! ID and name are not secret, and identify it afterwards.
+//!
+//! A response about a change waits for the *linked servers*: those that the responding server is
+//! connected to.
 
 use std::fmt;
 use std::num::ParseIntError;
@@ -13,19 +20,22 @@ use crate::types::secret::Secret;
 pub const API_TOKEN_PREFIX: &str = "chatty_";
 /// The maximum length of a token's name, in bytes.
 pub const NAME_BYTES_MAX: usize = 100;
-/// The maximum number of working tokens per account.
+/// The maximum number of working tokens per account. Revoked tokens don't count.
 pub const ACTIVE_MAX: usize = 50;
 
-/// Identifies one of an account's API tokens. It is not secret.
+/// Identifies one of an account's API tokens. It is not secret, and is written as 16 hex digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ApiTokenId(#[doc(hidden)] pub u64);
 
 impl ApiTokenId {
+    /// Takes the ID from the upper 64 bits of a subkey: the inverse of [`Self::subkey`].
     #[doc(hidden)]
     pub fn of_subkey(subkey: u128) -> Self {
         Self(u64::try_from(subkey >> 64).unwrap_or_default())
     }
 
+    /// The *subkey* that tells this token's register apart from those of the account's other
+    /// tokens. It has the ID in its upper 64 bits.
     #[doc(hidden)]
     pub fn subkey(self) -> u128 {
         u128::from(self.0) << 64
@@ -50,18 +60,18 @@ impl FromStr for ApiTokenId {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ApiToken {
-    /// Its ID.
+    /// The ID with which the token can be revoked.
     pub id: ApiTokenId,
-    /// The name that its user gave it.
+    /// The name that the user gave the token.
     pub name: String,
-    /// When it was created, in Unix milliseconds.
+    /// When the token was created, in Unix milliseconds.
     pub created_ms: u64,
 }
 
-/// Creates an API token. Answered by [`CreatedApiToken`], then `Done`, once it works on every
-/// reachable server.
+/// Creates an API token.
 ///
-/// - Response: `CreatedApiToken` (39), with the secret, once the linked servers accept it.
+/// - Response: `CreatedApiToken` (39), with the secret, once the linked servers accept the token.
+///   Then `Done`.
 #[request(
     60,
     Changes,
@@ -71,7 +81,7 @@ pub struct ApiToken {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CreateApiToken {
-    /// What it is for. Several tokens may have the same name.
+    /// A name that says what the token is for. Several tokens may have the same name.
     pub name: String,
 }
 
@@ -80,15 +90,15 @@ pub struct CreateApiToken {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CreatedApiToken {
-    /// Its entry in the list.
+    /// The token's description, as in [`ApiTokenList`].
     pub info: ApiToken,
-    /// The bearer token.
+    /// The secret, which a program sends as its HTTP bearer token.
     pub secret: Secret,
 }
 
-/// Requests the account's API tokens. Answered by [`ApiTokenList`], then `Done`.
+/// Requests the account's API tokens.
 ///
-/// - Response: `ApiTokenList` (40).
+/// - Response: `ApiTokenList` (40), then `Done`.
 #[request(61, Reads, response = ApiTokenList)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -103,13 +113,13 @@ pub struct ApiTokenList {
     pub tokens: Vec<ApiToken>,
 }
 
-/// Revokes an API token permanently. Answered once every reachable server refuses it.
+/// Revokes an API token permanently.
 ///
-/// - Response: `Done`, once the linked servers refuse it.
+/// - Response: `Done`, once the linked servers refuse the token.
 #[request(62, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct RevokeApiToken {
-    /// The token.
+    /// The token to revoke.
     pub id: ApiTokenId,
 }

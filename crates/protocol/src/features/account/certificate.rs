@@ -1,4 +1,9 @@
-//! Logging in with a TLS client certificate.
+//! The request that adds a TLS client certificate to an account, so that an IRC client can log in
+//! with it instead of a password.
+//!
+//! A certificate is identified by its [`Fingerprint`]. It counts as one of the account's devices,
+//! and is listed and revoked like any other. That device's ID and name are derived from the
+//! fingerprint.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};
@@ -7,7 +12,7 @@ use crate::types::first_sixteen;
 use crate::types::id::DeviceId;
 use crate::types::strings::hex;
 
-/// What the device name of a certificate starts with. Its fingerprint follows.
+/// What a certificate's name starts with in the list of devices. The fingerprint follows, in hex.
 pub const DEVICE_PREFIX: &str = "IRC certificate ";
 
 /// The SHA-256 hash of a certificate.
@@ -15,27 +20,30 @@ pub const DEVICE_PREFIX: &str = "IRC certificate ";
 pub struct Fingerprint(pub [u8; 32]);
 
 impl Fingerprint {
-    /// Reads hex digits, which colons may separate.
+    /// Parses 64 hex digits in either case, ignoring any colons. Returns `None` for any other text.
     pub fn parse(text: &str) -> Option<Self> {
-        hex::decode(&text.replace(':', "").to_ascii_lowercase())?.try_into().ok().map(Self)
+        let digits = text.replace(':', "").to_ascii_lowercase();
+        let bytes = hex::decode(&digits)?;
+        bytes.try_into().ok().map(Self)
     }
 
-    /// The ID of its device. No device name yields the same one.
+    /// The device ID of this certificate. Ordinary devices get their IDs from their names, but no
+    /// name yields a certificate's ID.
     pub fn device(self) -> DeviceId {
-        DeviceId::new(first_sixteen(
-            &blake3::derive_key("chatty certificate device", &self.0).into(),
-        ))
+        let hash = blake3::derive_key("chatty certificate device", &self.0);
+        DeviceId::new(first_sixteen(&hash.into()))
     }
 
-    /// The name of its device.
+    /// This certificate's name in the list of devices.
     pub fn device_name(self) -> String {
         format!("{DEVICE_PREFIX}{}", hex::encode(&self.0))
     }
 }
 
-/// Lets the holder of a certificate log in to the requester's account. Answered by done.
+/// Adds a certificate to the requester's devices, so that its holder can log in on the IRC
+/// listener.
 ///
-/// - Response: `Done`. The certificate becomes a device, and logs in on the IRC listener.
+/// - Response: `Done`.
 #[request(99, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AddCertificate(pub Fingerprint);

@@ -1,4 +1,9 @@
-//! Listing the devices that can use an account without its password, and revoking a lost one.
+//! Requests to list an account's devices, and to revoke a lost one.
+//!
+//! A *device* is anything that can use the account without its password: a client that has logged
+//! in or was approved, an app password or a certificate. The list comes with any signs that someone
+//! else has tried to use the account: password resets, and logins with the right password but a
+//! wrong second factor.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -7,18 +12,20 @@ use crate::features::account::reset::PasswordResets;
 use crate::features::account::second_factor::WrongCodes;
 use crate::types::id::DeviceId;
 
-/// Requests the device list. Answered by [`DeviceList`], by [`PasswordResets`](crate::features::account::reset::PasswordResets) if there were any,
-/// then `Done`.
+/// Requests the account's devices.
+///
+/// - Response: `DeviceList` (7), with `PasswordResets` and `WrongCodes` if there is anything to
+///   report, then `Done`.
 #[request(16, Reads, response = DeviceList, also = WrongCodes, also = PasswordResets)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListDevices {}
 
-/// Revokes a device. Its sessions end as each server receives the change, and it then needs the
-/// password.
+/// Revokes a device, which then has to log in again. Its sessions end as each server receives the
+/// change.
 #[request(17, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokeDevice {
-    /// The device.
+    /// The device to revoke.
     pub device: DeviceId,
 }
 
@@ -30,16 +37,16 @@ pub struct DeviceList {
     pub devices: Vec<Device>,
 }
 
-/// A device.
+/// One entry in a [`DeviceList`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Device {
-    /// Its id.
+    /// The ID with which the device can be revoked.
     pub id: DeviceId,
-    /// The name that its user gave it.
+    /// The device's name, by which its user recognizes it.
     pub name: String,
-    /// Since when it has had access, in Unix milliseconds.
+    /// Since when the device has had access, in Unix milliseconds.
     pub since_ms: u64,
-    /// Whether it is the requesting device.
+    /// Whether this is the device that requested the list.
     pub whose: Whose,
 }
 

@@ -1,19 +1,29 @@
-//! Email: an account's address, missed messages, invitations and "Forgot my password".
+//! The requests and updates about email: an account's address, emails about missed messages,
+//! emailed invitations, and "Forgot my password".
 //!
-//! Without an SMTP server these requests are refused with `Forbidden`, and no update is sent. With one, `/cluster.json` has
-//! `"email": true`.
+//! A new address is *pending* until its user opens the confirmation link that is mailed to it. It
+//! is then the account's *confirmed* address. An account's *followers* are its sessions that have
+//! sent `FollowAccount` to receive its updates.
 //!
-//! Links in emails lead to the web app. Mail scanners open them, so it waits for a button before it sends anything.
+//! Email needs an SMTP server. If the chat has one, `/cluster.json` has `"email": true`. Otherwise
+//! these requests are refused with `Forbidden`, and no update is sent.
+//!
+//! Links in emails lead to the web app. Mail scanners open such links too, so the web app sends
+//! nothing until the user presses a button:
 //!
 //! | Link | The button sends |
 //! |---|---|
 //! | `/#confirm-email/SECRET` | `POST /email/confirm/SECRET`, which is [`ConfirmEmail`] |
 //! | `/#unsubscribe/SECRET` | `POST /email/unsubscribe/SECRET`, which is [`UnsubscribeEmail`] |
-//! | `/#reset/SECRET` | [`ResetPassword`](super::reset::ResetPassword). With a second factor, it sets the password and is then refused with `CodeRequired`: the user logs in as usual. |
-//! | `/#join/SECRET` | What any invitation sends |
+//! | `/#reset/SECRET` | [`ResetPassword`](super::reset::ResetPassword) |
+//! | `/#join/SECRET` | The same requests as for an invitation that was not emailed |
 //!
-//! `POST /email/forgot` with `{"name": "…"}` is [`ForgotPassword`]. These three routes need no login, and answer 200 with `{}`,
-//! or 403, 429 or 503 with `{"error": TEXT_CODE, "message": ENGLISH}`. Such a text has no arguments.
+//! If the account has a second factor, `ResetPassword` sets the password but is then refused with
+//! `CodeRequired`. The user then logs in as usual.
+//!
+//! A third HTTP route, `POST /email/forgot` with `{"name": "…"}`, is [`ForgotPassword`]. The three
+//! routes need no login. They answer 200 with `{}`, or 403, 429 or 503 with `{"error": TEXT_CODE,
+//! "message": ENGLISH}`. `TEXT_CODE` is the key of the error's translation, which has no arguments.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
@@ -28,52 +38,54 @@ pub const LANGUAGE_BYTES_MAX: usize = 35;
 /// The maximum number of addresses in one [`EmailInvitation`].
 pub const RECIPIENTS_MAX: usize = 20;
 
-/// An account's email. Once an SMTP server has been set up, sessions that follow their account receive this at the start
-/// and after each change.
+/// An account's email address and preferences. Once an SMTP server has been set up, sessions that
+/// follow their account receive this at the start and after each change.
 #[update(142)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct EmailStatus {
-    /// False if the operator has turned email off again.
+    /// Whether the chat can send email. This is `false` if the operator has turned it off again.
     pub is_enabled: bool,
     /// The confirmed address.
     pub address: Option<String>,
-    /// An address whose link has not been used yet.
+    /// A new address whose confirmation link has not been used yet.
     pub pending: Option<String>,
     /// Whether the sign-on provider supplies the address, so that it can't be changed here.
     pub is_from_provider: bool,
-    /// What the account is sent.
+    /// Which emails the account gets.
     pub preferences: EmailPreferences,
 }
 
-/// Follows [`EmailStatus`] if the SMTP server has refused invitations or confirmations that the user sent through this server.
+/// Reports that the SMTP server has refused invitations or confirmation emails that the user sent
+/// through this chat server. It is sent after [`EmailStatus`].
 #[update(148)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct EmailsRefused {
-    /// Their recipients.
+    /// The recipients of the refused emails.
     pub addresses: Vec<String>,
 }
 
-/// What an account is sent, and how.
+/// Which emails an account gets, and in which language.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct EmailPreferences {
-    /// Whether it gets emails about missed messages.
+    /// Whether the account gets emails about missed messages.
     pub sends_missed: bool,
-    /// Whether those contain the messages, or only their authors and rooms.
+    /// Whether those emails contain the messages, or only their authors and rooms.
     pub includes_text: bool,
-    /// A language tag such as `de`. An empty or unknown one means English.
+    /// A language tag such as `de`. An empty or unknown tag means English.
     pub language: String,
 }
 
 impl Default for EmailPreferences {
     fn default() -> Self {
-        Self::new(true, true, String::new())
+        Self { sends_missed: true, includes_text: true, language: String::new() }
     }
 }
 
-/// Sends a confirmation link to an address, or removes the account's address. It needs a full login with a password.
+/// Sends a confirmation link to an address, or removes the account's address. It needs the
+/// password, and a login with full rights, which an app password lacks.
 ///
 /// - Response: `Done`. The account's followers get `EmailStatus` (142).
 #[request(220, Changes)]
@@ -99,36 +111,37 @@ pub struct SetEmailPreferences {
     pub preferences: EmailPreferences,
 }
 
-/// Makes a pending address the account's, and notifies the previous one. Sent before the attach.
+/// Confirms an account's pending address, and notifies its previous address. Sent before the
+/// attach.
 ///
-/// - Response: `Done`, also if it is repeated.
+/// - Response: `Done`, also if the request is repeated.
 #[request(222, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ConfirmEmail {
-    /// The link's secret.
+    /// The secret from the confirmation link, which identifies the account.
     pub secret: Secret,
 }
 
 /// Turns off an account's emails about missed messages. Sent before the attach.
 ///
-/// - Response: `Done`, also if it is repeated.
+/// - Response: `Done`, also if the request is repeated.
 #[request(223, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct UnsubscribeEmail {
-    /// The link's secret.
+    /// The secret from the unsubscribe link, which identifies the account.
     pub secret: Secret,
 }
 
-/// Mails a reset link to each account with this name or address. Sent before the attach.
+/// Mails a password reset link to each account with this name or address. Sent before the attach.
 ///
 /// - Response: `Done`, whether or not there is such an account.
 #[request(224, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ForgotPassword {
-    /// A name or an address.
+    /// An account's name or email address.
     pub name: String,
 }
 
@@ -147,8 +160,9 @@ pub struct EmailInvitation {
     pub language: String,
 }
 
-/// Mails the valid [personal invitations](crate::features::invite::InviteIdentities) of imported identities to their
-/// addresses. Identities that lack either are skipped. Only the owner can do this.
+/// Mails the valid [personal invitations](crate::features::invite::InviteIdentities) of imported
+/// identities to their addresses. An identity without a valid invitation or without an address is
+/// skipped. Only the owner can do this.
 ///
 /// - Response: `InvitationsEmailed` (143), then `Done`.
 #[request(226, Changes, response = InvitationsEmailed)]
@@ -170,14 +184,15 @@ pub struct InvitationsEmailed {
     pub identities: Vec<AccountId>,
 }
 
-/// Asks for the confirmed addresses of accounts. Only the owner and administrators can.
+/// Asks for the confirmed addresses of accounts. Only the owner and administrators can do this.
 ///
 /// - Response: `EmailAddresses` (144), then `Done`.
 #[request(227, Reads, response = EmailAddresses)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct GetEmailAddresses {
-    /// Up to [`ACCOUNTS_PER_PAGE`](crate::features::admin::account_list::ACCOUNTS_PER_PAGE) accounts.
+    /// Up to [`ACCOUNTS_PER_PAGE`](crate::features::admin::account_list::ACCOUNTS_PER_PAGE)
+    /// accounts.
     pub accounts: Vec<AccountId>,
 }
 
@@ -186,6 +201,6 @@ pub struct GetEmailAddresses {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct EmailAddresses {
-    /// Those of the accounts that have an address.
+    /// Each requested account that has a confirmed address, with that address.
     pub addresses: Vec<(AccountId, String)>,
 }

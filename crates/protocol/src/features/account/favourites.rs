@@ -1,4 +1,7 @@
-//! A user's favourite conversations, which their devices share.
+//! The request and update with which a user's devices share their favourite conversations.
+//!
+//! One device sends [`SetFavourite`], and the servers then send the whole list, [`Favourites`], to
+//! the account's *followers*: its sessions that have sent `FollowAccount` to receive its updates.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -8,7 +11,8 @@ use crate::types::id::RoomId;
 /// The maximum number of favourites per account.
 pub const FAVOURITES_MAX: usize = 1000;
 
-/// Adds or removes a favourite. Any ID is accepted, because a direct conversation exists only from its first message.
+/// Adds or removes a favourite. The room doesn't have to exist, because a direct conversation only
+/// exists from its first message on.
 ///
 /// - Response: `Done`. The account's followers get `Favourites` (94).
 #[request(144, Changes)]
@@ -17,11 +21,12 @@ pub const FAVOURITES_MAX: usize = 1000;
 pub struct SetFavourite {
     /// The room or direct conversation.
     pub room: RoomId,
-    /// Its new state.
+    /// `true` adds the favourite, and `false` removes it.
     pub is_favourite: bool,
 }
 
-/// An account's favourites. Once it has had any, this is sent to its followers initially and on each change.
+/// An account's favourites. If the account has ever had any, sessions that follow it receive this
+/// at the start and after each change.
 #[update(94)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -1,4 +1,14 @@
-//! When a user is notified: do not disturb, quiet hours, and what counts as a mention.
+//! A user's preferences about when they are notified, and the update that notifies them.
+//!
+//! Two preferences silence notifications:
+//!
+//! - *Do not disturb* lasts until a given time.
+//! - *Quiet hours* recur every day on the user's local clock, and can differ at the weekend. They
+//!   are a pair of minutes since midnight: `(1320, 420)` is from 22:00 to 07:00.
+//!
+//! The methods here work out whether either applies at a given time, and when that next changes.
+//! All times in milliseconds are Unix times. An account's *followers* are its sessions that have
+//! sent `FollowAccount` to receive its updates.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -9,17 +19,22 @@ use crate::wire::session::Line;
 pub const DAY_MINUTES: u16 = 24 * 60;
 /// The maximum number of offsets in a [`TimeZone`].
 pub const OFFSETS_MAX: usize = 16;
+/// The first minute of a day.
+const MIDNIGHT: u16 = 0;
 const MINUTE_MS: u64 = 60_000;
 const WEEK_MS: u64 = 7 * DAY_MINUTES as u64 * MINUTE_MS;
 
-/// An account's preferences, which its devices share. Sent to its followers initially, if it has any, and on each change.
+/// An account's notification preferences, which its devices share. Sessions that follow the account
+/// receive this after each change, and at the start if it has set any preferences.
 #[update(73)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct NotificationPreferences {
-    /// Do not disturb until this Unix millisecond. `u64::MAX` means until it is turned off.
+    /// When do not disturb ends. A time in the past means that it is off, and `u64::MAX` that it
+    /// lasts until the user turns it off.
     pub paused_until_ms: u64,
-    /// The local minutes of the day at which quiet hours start and end.
+    /// The start and end of the quiet hours, in minutes since local midnight. `None` means that
+    /// there are no quiet hours.
     pub quiet_hours: Option<(u16, u16)>,
     /// The time zone of the quiet hours.
     pub time_zone: TimeZone,
@@ -27,17 +42,19 @@ pub struct NotificationPreferences {
     pub requires_at: bool,
     /// Whether urgent messages obey muting, do not disturb and quiet hours.
     pub silences_urgent: bool,
-    /// The quiet hours of Saturdays and Sundays, if they differ. Equal minutes mean the whole day.
+    /// The quiet hours of Saturdays and Sundays, or `None` to use `quiet_hours` then too. If the
+    /// start equals the end, the whole day is quiet.
+    // Earlier releases leave this field out. `trailing` then reads it as `None`.
     #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Option::is_none")]
     pub weekend_quiet_hours: Option<(u16, u16)>,
 }
 
-/// A time zone as its offsets for the next years. Clients compute them, so servers need no time
-/// zone database.
+/// A time zone, described by its offsets from UTC over the next years. Clients compute those, so
+/// servers need no time zone database.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct TimeZone {
-    /// Its IANA name, if it is known.
+    /// The zone's IANA name, such as `Europe/Berlin`, or an empty string if that is unknown.
     pub name: String,
     /// Pairs of a Unix millisecond and the minutes by which the zone is ahead of UTC from then on,
     /// oldest first. The first offset also applies to all earlier times.
@@ -45,10 +62,10 @@ pub struct TimeZone {
 }
 
 impl TimeZone {
-    /// How many minutes it is ahead of UTC at this Unix millisecond.
+    /// How many minutes the zone is ahead of UTC at this time. A zone without offsets is UTC.
     pub fn offset_at(&self, unix_ms: u64) -> i16 {
-        let current = self.offsets.iter().rfind(|(from_ms, _)| *from_ms <= unix_ms);
-        current.or(self.offsets.first()).map_or(0, |(_, minutes)| *minutes)
+        let last_begun = self.offsets.iter().rfind(|(from_ms, _)| *from_ms <= unix_ms);
+        last_begun.or(self.offsets.first()).map_or(0, |(_, minutes)| *minutes)
     }
 
     /// The minutes since the start of 1970 on the local clock.
@@ -62,7 +79,7 @@ impl TimeZone {
         matches!(day.rem_euclid(7), 2 | 3)
     }
 
-    /// The local minute of the day at this Unix millisecond.
+    /// The minutes since local midnight at this time.
     pub fn minute_of_day(&self, unix_ms: u64) -> u16 {
         let minutes = self.local_minutes(unix_ms);
         u16::try_from(minutes.rem_euclid(DAY_MINUTES.into())).unwrap_or(0)
@@ -70,14 +87,14 @@ impl TimeZone {
 }
 
 impl NotificationPreferences {
-    /// Whether do not disturb or quiet hours apply at this Unix millisecond.
+    /// Whether do not disturb or quiet hours apply at this time.
     pub fn is_quiet(&self, unix_ms: u64) -> bool {
         if unix_ms < self.paused_until_ms {
             return true;
         }
 
         let hours = match self.weekend_quiet_hours {
-            Some(hours) if self.time_zone.is_weekend(unix_ms) => Some(hours),
+            Some(weekend_hours) if self.time_zone.is_weekend(unix_ms) => Some(weekend_hours),
             _ => self.quiet_hours,
         };
         let Some((start, end)) = hours else { return false };
@@ -91,39 +108,53 @@ impl NotificationPreferences {
         }
     }
 
-    /// The first Unix millisecond after this one at which [`Self::is_quiet`] changes, if it does
-    /// within a week.
+    /// The first time after `unix_ms` at which [`Self::is_quiet`] changes. Returns `None` if it
+    /// doesn't change within a week, counted from the end of do not disturb if that is on.
     pub fn next_change_ms(&self, unix_ms: u64) -> Option<u64> {
-        // Minute 0 is a boundary too, because the weekend starts and ends at midnight.
+        // The minutes of the day at which quiet hours can start or end. Midnight is among them,
+        // because the weekend starts and ends then.
         let hours = self.quiet_hours.into_iter().chain(self.weekend_quiet_hours);
-        let boundaries: Vec<u16> = hours.flat_map(|(start, end)| [start, end, 0]).collect();
+        let boundaries: Vec<u16> = hours.flat_map(|(start, end)| [start, end, MIDNIGHT]).collect();
 
-        let from_ms = unix_ms.max(self.paused_until_ms);
-        let is_quiet = self.is_quiet(unix_ms);
-        std::iter::successors(Some(from_ms), |at| self.next_possible_change_ms(*at, &boundaries))
-            .take_while(|at| *at < from_ms.saturating_add(WEEK_MS))
-            .find(|at| self.is_quiet(*at) != is_quiet)
+        // Nothing changes while do not disturb is on. From its end, try each possible change in
+        // turn.
+        let was_quiet = self.is_quiet(unix_ms);
+        let mut candidate_ms = unix_ms.max(self.paused_until_ms);
+        let limit_ms = candidate_ms.saturating_add(WEEK_MS);
+        while candidate_ms < limit_ms {
+            if self.is_quiet(candidate_ms) != was_quiet {
+                return Some(candidate_ms);
+            }
+            candidate_ms = self.next_possible_change_ms(candidate_ms, &boundaries)?;
+        }
+        None
     }
 
-    /// The first Unix millisecond after `after_ms` at which the local clock reaches one of the
-    /// `boundaries` (minutes of the day), the zone's offset changes, or do not disturb ends.
+    /// The first time after `after_ms` at which the local clock reaches one of the `boundaries`
+    /// (minutes since midnight), the zone's offset changes, or do not disturb ends. Returns `None`
+    /// if none of these lies ahead.
     fn next_possible_change_ms(&self, after_ms: u64, boundaries: &[u16]) -> Option<u64> {
         let minute = self.time_zone.minute_of_day(after_ms);
         let minute_start_ms = after_ms - after_ms % MINUTE_MS;
-        let daily = boundaries.iter().map(|boundary| {
-            // A boundary at the current minute is a whole day ahead.
-            let minutes_ahead =
-                (boundary % DAY_MINUTES + DAY_MINUTES - minute - 1) % DAY_MINUTES + 1;
+        let boundary_times = boundaries.iter().map(|boundary| {
+            let minutes_ahead = minutes_until(minute, *boundary);
             minute_start_ms.saturating_add(u64::from(minutes_ahead) * MINUTE_MS)
         });
 
         let offset_changes = self.time_zone.offsets.iter().map(|(from_ms, _)| *from_ms);
-        let candidates = daily.chain(offset_changes).chain([self.paused_until_ms]);
+        let candidates = boundary_times.chain(offset_changes).chain([self.paused_until_ms]);
         candidates.filter(|ms| *ms > after_ms).min()
     }
 }
 
-/// Replaces the account's preferences.
+/// How many minutes pass from one minute of the day until the clock next shows the minute `to`. If
+/// both are equal, that is a whole day.
+fn minutes_until(from: u16, to: u16) -> u16 {
+    let ahead = (to % DAY_MINUTES + DAY_MINUTES - from) % DAY_MINUTES;
+    if ahead == 0 { DAY_MINUTES } else { ahead }
+}
+
+/// Replaces the account's notification preferences.
 ///
 /// - Response: `Done`. The account's followers get `NotificationPreferences` (73).
 #[request(127, Changes)]
@@ -134,18 +165,20 @@ pub struct SetNotificationPreferences {
     pub preferences: NotificationPreferences,
 }
 
-/// Notifies a session that [watches its Activity](crate::features::timeline::activity::WatchActivity) of a
-/// mention, a reply in a followed thread or an urgent message. The server has applied blocking, muting and the
-/// preferences. Direct messages, highlight words and rooms that always notify are left to the client, which may
-/// therefore learn of one message twice.
+/// Notifies the user of a mention, a reply in a followed thread or an urgent message. It is sent to
+/// sessions that [watch their Activity](crate::features::timeline::activity::WatchActivity), after
+/// the server has applied blocking, muting and the notification preferences. The client itself has
+/// to notice direct messages, highlight words and rooms that always notify, so it may learn of one
+/// message in both ways.
 #[update(74)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct Alert {
     /// The message, in its current state.
     pub line: Line,
-    /// The name of its room, or `None` for a direct message.
+    /// The name of the message's room, or `None` for a direct message.
     pub room_name: Option<String>,
-    /// 0 for a new message, and from 1 for the reminders of an urgent one.
+    /// Which notification about the message this is: 0 for the first, and 1 or more for the
+    /// reminders of an urgent message.
     pub round: u8,
 }

@@ -1,5 +1,16 @@
-//! What a gateway's clients have received and read: a cursor for each device, and a read time for each
-//! conversation. `chat/positions.rs` stores both.
+//! The requests and updates with which a gateway tracks what its clients have received and read. A
+//! *gateway* serves clients that keep no state of their own, such as IRC clients.
+//!
+//! The servers store two kinds of *position* for such clients:
+//!
+//! - Each device has a *cursor*: a vector of the events that it has received. The gateway asks with
+//!   [`GetCursor`] what the session has been sent, and stores that with [`SaveCursor`] once the
+//!   client has confirmed it. The device's next session starts with a *replay* of the messages
+//!   after the cursor.
+//! - Each of a user's conversations has a *read time*, up to which the user has read it.
+//!
+//! Positions only move forward, so repeating a request changes nothing. That is why [`SaveCursor`]
+//! and [`ReadTime`] are declared as `Reads`, although they write.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -7,56 +18,60 @@ use serde::{Deserialize, Serialize};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::vector::Vector;
 
-/// Asks what the session has been sent. Answered by [`Cursor`], then done.
+/// Asks for a cursor that covers what this gateway session has been sent.
 ///
-/// - Response: `Cursor` (59), which covers what the session has been sent, then `Done`. `Busy` while entries are
-///   being dropped.
+/// - Response: `Cursor` (59), then `Done`. `Busy` while the server is dropping entries because the
+///   client is too slow.
 #[request(95, Reads, response = Cursor)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetCursor;
 
-/// Every message that this covers precedes it, was reported as a gap, or was received by an earlier
-/// session of the device. It is also sent before a replay.
+/// A vector of the events that a device needs no replay of. Each message that it covers was sent
+/// before this update, was reported as a gap, or was received by an earlier session of the device.
+/// It is the response to `GetCursor`, and is also sent before a replay, to say where that starts.
 #[update(59)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cursor(pub Vector);
 
-/// Precedes a replay. The messages that this covers were stored before the session began, whatever their timestamps say.
+/// A vector of the events that were stored before this gateway session began. It is sent before the
+/// replay, so that the gateway can tell replayed messages from live ones without relying on their
+/// timestamps.
 #[update(76)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplayEnd(pub Vector);
 
-/// Advances the cursor from which a device's next gateway session is replayed. Answered by done.
+/// Advances a device's stored cursor, from which the replay in its next gateway session starts.
 ///
 /// - Response: `Done`.
-// Repeating either changes nothing, so they need no deduplication.
 #[request(96, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SaveCursor {
-    /// The device's name.
+    /// The device's name, as in `StartGateway`.
     pub device: String,
-    /// What its client has confirmed.
+    /// The events that the device's client has confirmed receiving.
     pub cursor: Vector,
 }
 
-/// A request about the times up to which the user has read their conversations.
+/// Lists or advances the times up to which the user has read their conversations.
 ///
-/// - Response: `ReadTimes` (60) for a list, then `Done`. The user's gateway sessions get `ReadTimeChanged` (61).
+/// - Response: `ReadTimes` (60) for `List`, then `Done`. After an `Advance`, the user's gateway
+///   sessions get `ReadTimeChanged` (61).
 #[request(97, Reads, response = ReadTimes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ReadTime {
-    /// Answered by [`ReadTimes`], then done.
+    /// Asks for all of the user's [`ReadTimes`].
     List,
-    /// Advances one, in Unix milliseconds. Answered by done.
+    /// Advances a conversation's read time to this Unix millisecond. An earlier time than the
+    /// stored one changes nothing.
     Advance(RoomId, u64),
 }
 
-/// All of a user's read times, in Unix milliseconds.
+/// Each conversation in which the user has a read time, with that time in Unix milliseconds.
 #[update(60)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReadTimes(pub Vec<(RoomId, u64)>);
 
-/// Sent to a user's gateway sessions when a read time advances.
+/// Tells a user's gateway sessions that one of their read times has advanced.
 #[update(61)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReadTimeChanged {
@@ -64,6 +79,6 @@ pub struct ReadTimeChanged {
     pub room: RoomId,
     /// The other user, if it is a direct conversation.
     pub peer: Option<AccountId>,
-    /// The time, in Unix milliseconds.
+    /// The new read time, in Unix milliseconds.
     pub time_ms: u64,
 }

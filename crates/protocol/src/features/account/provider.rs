@@ -1,4 +1,10 @@
-//! Logging in through a single sign-on provider.
+//! The requests that log in through a single sign-on *provider*, and that unlink an account from
+//! it.
+//!
+//! After the user has logged in at the provider, a server gives their browser a *proof*: an
+//! encrypted record of who logged in. Within ten minutes, the client exchanges that for a token
+//! with [`ProviderLogin`], at any server. An account is *linked* to the provider's user who logs in
+//! to it.
 
 use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};
@@ -7,17 +13,21 @@ use crate::features::account::login::LoggedIn;
 use crate::types::id::AccountId;
 use crate::types::secret::Secret;
 
-/// Exchanges a proof for a token. Sent before the attach, and answered by [`LoggedIn`](super::login::LoggedIn).
+/// Exchanges the proof of a login at the single sign-on provider for a token. Sent before the
+/// attach.
 ///
-/// - Response: `LoggedIn`, or `no-account-yet`.
+/// - Response: `LoggedIn`, or the reason `no-account-yet`.
 #[request(152, Changes, response = LoggedIn)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ProviderLogin {
+    /// The proof that the browser has received from `POST /sso/result`.
     #[doc(hidden)]
     pub proof: Secret,
+    /// A name for this device that the user recognises.
     #[doc(hidden)]
     pub device: String,
+    /// Which account to log in to.
     #[doc(hidden)]
     pub choice: AccountChoice,
 }
@@ -26,26 +36,30 @@ pub struct ProviderLogin {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum AccountChoice {
-    /// The one that they have. Without one, the login is refused with [`ErrorReason::NoAccountYet`](crate::wire::session::ErrorReason::NoAccountYet).
+    /// The account that is linked to the user. If there is none, the login is refused with
+    /// [`ErrorReason::NoAccountYet`](crate::wire::session::ErrorReason::NoAccountYet).
     Existing,
-    /// A new one, unless they have one.
+    /// A new account, unless one is linked to the user already.
     Create,
-    /// A guest's. An account with a password is linked by [a login](super::login::LoginChange::LinkProvider).
+    /// An existing guest account, which has no password, and is now linked to the user. To link an
+    /// account that has a password, use
+    /// [`LoginChange::LinkProvider`](super::login::LoginChange::LinkProvider) instead.
     LinkGuest {
-        /// The guest's token. That of an account at an earlier provider works too.
+        /// The guest's token. The token of an account that is linked to an earlier provider works
+        /// too.
         #[serde(with = "serde_bytes")]
         token: Vec<u8>,
     },
 }
 
-/// Detaches an account from the provider and logs it out, so that a reset link can give it a password. Only the owner
-/// can. Answered by done.
+/// Unlinks an account from the single sign-on provider and logs it out, so that a password reset
+/// link can give it a password. Only the owner can do this.
 ///
 /// - Response: `Done`.
 #[request(153, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct UnlinkProvider {
-    /// The account.
+    /// The account to unlink.
     pub account: AccountId,
 }

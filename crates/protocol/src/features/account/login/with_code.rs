@@ -1,4 +1,9 @@
-//! What follows a correct password: the second factor, and any change to how the account logs in.
+//! The request that logs in with a password and a second factor's code, and can also change how the
+//! account logs in.
+//!
+//! A [`LoginChange`] sets up or removes the second factor, or links the account to a single sign-on
+//! provider. Such a change is part of a login because it needs the same password and code, and
+//! because an account that lacks a required second factor can't attach.
 
 use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};
@@ -10,7 +15,8 @@ use crate::features::account::second_factor::FactorSetup;
 use crate::types::secret::Secret;
 use crate::wire::session::RawRequest;
 
-/// Like [`Login`], with a code. A retry must use the same change ID.
+/// Logs in like [`Login`], with a second factor's code, and optionally changes how the account logs
+/// in. A retry must use the same change ID.
 ///
 /// - Response: `LoggedIn`, or the reason `code-required`, `wrong-code` or `second-factor-required`.
 #[request(150, Changes, response = LoggedIn)]
@@ -21,7 +27,7 @@ pub struct LoginWithCode {
     pub login: Login,
     /// A one-time code or a recovery code. It is empty for an account without a second factor.
     pub code: Secret,
-    /// A change to make, which logs out all other devices.
+    /// A change to how the account logs in. Any such change logs out all other devices.
     pub change: Option<LoginChange>,
 }
 
@@ -33,26 +39,30 @@ pub enum LoginChange {
     Enrol {
         /// The new factor.
         setup: FactorSetup,
-        /// Its current code.
+        /// The current one-time code of the new factor, which shows that the user has set it up.
         code: Secret,
     },
     /// Turns the second factor off.
     RemoveFactor,
-    /// Links the account to a user of the provider.
+    /// Links the account to a user of the single sign-on provider.
     LinkProvider {
-        /// The proof of their login there.
+        /// The proof that a server has issued after that user logged in at the provider.
         proof: Secret,
     },
 }
 
 impl LoginWithCode {
-    /// Decodes it or a plain [`Login`].
+    /// Decodes a `LoginWithCode`, or a plain [`Login`], which counts as one without a code or a
+    /// change. Returns `None` for any other request, and for a malformed one. Trailing bytes make a
+    /// `LoginWithCode` malformed, but are ignored after a `Login`.
     #[doc(hidden)]
     pub fn read(request: &RawRequest) -> Option<Self> {
         if request.number == Self::NUMBER {
-            let (login, rest) = postcard::take_from_bytes(&request.what).ok()?;
-            return rest.is_empty().then_some(login);
+            let (decoded, trailing) = postcard::take_from_bytes(&request.what).ok()?;
+            return trailing.is_empty().then_some(decoded);
         }
-        Login::read(request).map(|login| Self::new(login, Secret::default(), None))
+
+        let login = Login::read(request)?;
+        Some(Self { login, code: Secret::default(), change: None })
     }
 }
