@@ -1,4 +1,8 @@
-//! Client configuration and timeouts.
+//! The settings of a [`Client`](super::Client): its servers, its identity and its timeouts.
+//!
+//! A client reaches a server in two steps. It *dials*, which opens a connection, and then it
+//! *attaches*, which starts a session. The server answers the attach with a `Welcome`. When the
+//! client loses its server, it *fails over*: it repeats both steps with another server.
 
 use std::time::Duration;
 
@@ -9,7 +13,7 @@ use super::journal::Journal;
 /// Which servers a client attaches to.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub enum Roam {
-    /// Any server. Rendezvous hashing spreads accounts across servers.
+    /// Any server. Each account tries the servers in its own order, which spreads the load.
     #[default]
     Anywhere,
     /// This address first, then any.
@@ -21,24 +25,26 @@ pub enum Roam {
 /// Settings that are fixed for the lifetime of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
-    /// The initial servers. Every `Welcome` updates the list.
+    /// The servers that are known at the start. The client learns of others from each `Welcome`.
     pub servers: Vec<ServerAddr>,
-    /// Initial addresses whose server names are unknown.
+    /// More addresses to dial at the start, for which the name of the server is not known.
     pub seeds: Vec<String>,
-    /// Which of them to attach to.
+    /// Whether the client prefers one address, or is limited to it.
     pub roam: Roam,
     /// The token saved from the last session. An empty token creates a guest account.
     pub token: Vec<u8>,
-    /// The name to use. `None` keeps the account's name.
+    /// The nickname to ask for. `None` keeps the account's name.
     pub nick: Option<String>,
     /// Whether this program shows direct messages.
     pub direct: Direct,
-    /// How many entries per room are remembered for deduplication even when the cursor covers them,
-    /// so that a message resent at another server is delivered once. The default of 1024 lasts five
-    /// seconds at 200 messages a second, twice a sender's longest failover.
+    /// How many of each room's latest timeline entries the client remembers at least, to recognise
+    /// duplicates. The cursor is not enough for that, because a message that its sender resends
+    /// after a failover can become a second event. The default of 1024 lasts five seconds at 200
+    /// messages a second, which is twice as long as a sender's longest failover.
     pub remembered: usize,
-    /// The unsent messages of an earlier client, possibly none. With a journal, every outgoing
-    /// message is persisted. `None` disables persistence.
+    /// The unreplicated messages that an earlier client left on disk, which this client will send.
+    /// Any journal, even an empty one, also makes this client persist its own outgoing messages.
+    /// `None` disables persistence.
     pub journal: Option<Journal>,
     /// Timeouts and intervals.
     pub timing: Timing,
@@ -63,34 +69,39 @@ impl Default for Config {
 /// A client's timeouts and intervals, measured by the monotonic clock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Timing {
-    /// If a dial has not succeeded after this long, the next server is dialled in parallel. The
+    /// How long a dial may take before the client also dials the next server, in parallel. The
     /// default is one second, because a silent server must not cost more than the three seconds
     /// allowed for a failover.
     pub beside: Duration,
     /// The dial timeout. The default is ten seconds: a handshake takes two round trips, and a
     /// server is slow when thousands of clients dial it at once.
     pub dial: Duration,
-    /// The attach timeout. A server may wait two seconds for events that the client has seen
-    /// elsewhere. The timeout grows after an attach has timed out.
+    /// The initial attach timeout. It must allow for the two seconds that a server may wait for
+    /// events which the client has seen elsewhere. It grows after an attach has timed out.
     pub attach: Duration,
     /// How long a server may be silent before it is sent a ping.
     pub ping: Duration,
     /// How long a server may be silent before the client fails over.
     pub silence: Duration,
-    /// The ping timeout (at least two round trips) after a hint that the server's process is gone.
-    /// With the default of 60 ms and a canary every 120 ms, a killed server is abandoned within 200
-    /// ms.
+    /// How long an attached server has to answer a ping after an
+    /// [`Input::Hint`](super::Input::Hint), which reports that its port seems to be closed. The
+    /// server always gets at least two round trips.
+    ///
+    /// The default is 60 ms. An idle driver provokes such a hint by sending a packet every 110 ms,
+    /// so the client leaves a killed server within 200 ms.
     pub probe: Duration,
-    /// After such a hint, the timeout for a handshake, or for a ping during an attach. The default
-    /// of 250 ms is a round trip around the world, since none has been measured yet.
+    /// Like `probe`, for a server that the client is still dialling or attaching to: how long it
+    /// has to complete the handshake or to answer a ping. No round trip has been measured yet, so
+    /// the default of 250 ms allows for one around the world.
     pub hinted: Duration,
-    /// The initial backoff before a failed server is dialled again. It doubles, with jitter.
+    /// The initial backoff, which is the delay before a failed server is dialled again. The backoff
+    /// doubles with each failure, and has random jitter.
     pub backoff_min: Duration,
     /// The maximum backoff.
     pub backoff_max: Duration,
-    /// The request timeout, including failovers.
+    /// How long a request may stay unanswered, including the time spent on failovers.
     pub patience: Duration,
-    /// The timeout for a detach request.
+    /// How long the client waits for the server to confirm the end of the session.
     pub detach_wait: Duration,
 }
 

@@ -1,4 +1,13 @@
 //! The inputs and outputs of a [`Client`](super::Client).
+//!
+//! The client does no I/O itself. A *driver* owns the connections and files, reports what happens
+//! as an [`Input`], and executes each [`Output`]. The *application* is the code that uses the chat,
+//! such as a terminal or a bot. Through the driver, it gives the client a [`Command`] and gets
+//! [`ClientEvent`]s back.
+//!
+//! To *dial* is to open a connection to a server, and to *attach* is to start a session on it. The
+//! *journal* is the file that lets unreplicated messages survive a restart. In the released names
+//! `Keep`, `Kept` and `Unkept`, "keep" means "write to the journal".
 
 use std::time::Duration;
 
@@ -15,12 +24,12 @@ use super::request::{Answer, ClientRequest};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Conn(pub u64);
 
-/// A request id chosen by the application. Every response carries it.
+/// The number that the application gives a message or a request. Every response carries it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Ticket(pub u64);
 
 impl Ticket {
-    /// The application's own ids are below this value.
+    /// The bit that marks the ticket of a restored message. The application's tickets are lower.
     const RESTORED: u64 = 1 << 63;
 
     /// The ticket of a message restored from the journal, given its number there.
@@ -41,7 +50,7 @@ pub enum Input {
     Command(Command),
     /// The dial succeeded.
     Connected(Conn),
-    /// The dial failed or the connection is gone.
+    /// The dial failed or the connection is gone. Carries the reason.
     Disconnected(Conn, String),
     /// The dial reached a server that cannot prove that it belongs to this cluster. Carries the
     /// reason.
@@ -52,14 +61,16 @@ pub enum Input {
     Acknowledged(Conn),
     /// An item arrived.
     Item(Conn, Item),
-    /// The kernel reports that nothing listens at the address any more. The report could be forged.
+    /// The kernel reports that nothing listens at the server's address any more. Such a report can
+    /// be forged, so the client checks on the server before it leaves.
     Hint(Conn),
-    /// A better connection to the same server is ready, and the next dial will use it. May be
-    /// repeated. It is ignored while the client is busy.
+    /// The driver has a better connection to the same server, such as QUIC instead of TCP, and will
+    /// use it for the next dial. A busy client ignores this input, so the driver may repeat it.
     Better(Conn),
-    /// All journal records up to this batch are on disk.
+    /// The [`Output::Keep`] batch with this number, and all earlier ones, are on disk.
     Kept(u64),
-    /// The journal can no longer be written, and earlier records will not be read again.
+    /// The journal can no longer be written, and no later client will read its earlier records.
+    /// Carries the reason.
     Unkept(String),
 }
 
@@ -69,7 +80,7 @@ pub enum Command {
     /// Sends a message. Answered by one [`ClientEvent::Message`] for each durability level that it
     /// reaches, or by [`ClientEvent::Failed`].
     Send {
-        /// The application's id for the message.
+        /// The application's number for the message.
         ticket: Ticket,
         /// The recipient.
         to: Target,
@@ -80,7 +91,7 @@ pub enum Command {
     },
     /// Makes a request. Answered by [`ClientEvent::Answered`] or [`ClientEvent::Failed`].
     Ask {
-        /// The application's id for the request.
+        /// The application's number for the request.
         ticket: Ticket,
         /// The request.
         ask: ClientRequest,
@@ -89,23 +100,24 @@ pub enum Command {
     Detach,
 }
 
-/// What the driver must do, in this order.
+/// An action that the client asks of the driver. The driver must execute outputs in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Output {
-    /// Connect to host:port and report `Connected` or `Disconnected`. Earlier dials may continue in
-    /// parallel.
+    /// Connect to this `host:port`, and report [`Input::Connected`] or [`Input::Disconnected`].
+    /// Earlier dials may continue in parallel.
     Dial(Conn, String),
     /// Send a request.
     Request(Conn, Request),
     /// Drop the dial or the connection; nothing more is expected of it.
     Hangup(Conn),
-    /// Append these records to the journal and report `Kept` or `Unkept`. Only emitted with a
-    /// journal.
+    /// Append this numbered batch of records to the journal. Then report [`Input::Kept`] with the
+    /// same number, or [`Input::Unkept`]. Only emitted if the client has a journal.
     Keep(u64, Vec<JournalRecord>),
     /// Deliver an event to the application.
     Emit(ClientEvent),
-    /// Deliver a feature update to the application. Only subscribers receive such updates.
+    /// Deliver a feature's update, such as a message's edit, to the application. Only applications
+    /// that subscribe to updates receive it.
     Tell(RawUpdate),
 }
 
@@ -124,13 +136,13 @@ pub enum ClientEvent {
     },
     /// A server did not answer a dial, or refused the attach; the next one is tried.
     Unreachable {
-        /// host:port.
+        /// The server's address, as `host:port`.
         addr: String,
         /// The reason.
         why: LostWhy,
     },
-    /// No known server accepts writes. Messages are held and retried every few seconds at all
-    /// servers. Emitted once until a message is accepted.
+    /// No known server accepts writes. The client holds its messages, and retries them every few
+    /// seconds at all servers. The event is not repeated while that lasts.
     Held {
         /// The current server.
         server: ServerName,
@@ -138,7 +150,8 @@ pub enum ClientEvent {
         why: LostWhy,
     },
     /// A timeline entry of an open room. For a name change, the room may be one that is not open.
-    /// Each entry is delivered once, in an order that extends what was already delivered.
+    /// Each entry is delivered once. Entries come in the order of their arrival, which can differ
+    /// from their order in the timeline.
     Line {
         /// The entry.
         line: Line,
@@ -177,7 +190,7 @@ pub enum ClientEvent {
     RoomClosed(RoomClosed),
     /// The account's name was changed from outside this session.
     Named {
-        /// The name.
+        /// The account's new name.
         nick: String,
         /// The requested name, if another user holds it.
         taken: Option<String>,
@@ -199,8 +212,8 @@ pub struct Attached {
     pub account: AccountId,
     /// The account's name.
     pub nick: String,
-    /// Events that the client saw elsewhere and this server could not fetch in time, by log origin.
-    /// See [`Welcome::stale`](crate::wire::session::Welcome::stale).
+    /// For each log, how many events the client saw elsewhere that this server could not fetch in
+    /// time. See [`Welcome::stale`](crate::wire::session::Welcome::stale).
     pub stale: Vec<(Origin, u64)>,
     /// How long the client was without a server, if it had one before.
     pub outage: Option<Duration>,
@@ -213,14 +226,14 @@ pub enum LostWhy {
     Closed(String),
     /// The server was silent for too long.
     Silent,
-    /// The host reports that the server's process is gone, and a probe was not answered.
+    /// The server's port was reported closed ([`Input::Hint`]), and the server then did not answer.
     Dead,
     /// The server cannot handle the request now, but another may.
     Unable(Code, String),
     /// The server announced that it is stopping.
     Leaving,
-    /// The server is known to reject messages ([`ClientEvent::Held`]), so the others are being
-    /// retried.
+    /// The client is looking for a server that accepts messages. The application already knows from
+    /// [`ClientEvent::Held`] that none did.
     Looking,
 }
 
@@ -243,16 +256,16 @@ impl std::fmt::Display for LostWhy {
     }
 }
 
-/// The state of a message.
+/// The progress of a message that this client has sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageState {
-    /// The application's id for the message.
+    /// The application's number for the message.
     pub ticket: Ticket,
     /// The message's global id.
     pub mid: Mid,
-    /// Its room.
+    /// The room in which a server has stored it, if that is known.
     pub room: Option<RoomId>,
-    /// Its position in the timeline.
+    /// Its position in the timeline, if that is known.
     pub key: Option<Key>,
     /// Its durability level. Each level is reported once.
     pub level: Level,
@@ -301,10 +314,10 @@ impl std::fmt::Display for Failure {
 impl std::error::Error for Failure {}
 
 impl Failure {
-    /// The failure for a rejection. `doubtful` says whether an earlier server may have accepted the
-    /// request.
-    pub(super) const fn refused(code: Code, reason: String, doubtful: bool) -> Self {
-        if doubtful { Self::Unsure(code, reason) } else { Self::Refused(code, reason) }
+    /// The failure for a rejection. `maybe_accepted` says whether an earlier server may have
+    /// accepted the request.
+    pub(super) const fn refused(code: Code, reason: String, maybe_accepted: bool) -> Self {
+        if maybe_accepted { Self::Unsure(code, reason) } else { Self::Refused(code, reason) }
     }
 
     /// Whether the request definitely had no effect.

@@ -1,8 +1,16 @@
 //! The client's journal, which lets unsent messages survive a restart.
 //!
-//! The state machine emits records ([`JournalRecord`]) and sends no message before its text and id are
-//! persisted. A client that restarts with those records ([`Journal`]) resends unreplicated messages
-//! under the same ids, so no server accepts one twice. The driver does the file I/O.
+//! The client emits [`JournalRecord`]s, which its driver appends to a file. No message is sent
+//! before its text and ID are on disk. After a restart, the records are applied to a [`Journal`],
+//! and the new client resends the unreplicated messages under the same IDs. So no server accepts a
+//! message twice.
+//!
+//! The record format is released and can't be extended. Newer data is therefore encoded in the room
+//! name of a `Said` record, as a prefix followed by hexadecimal bytes. Each prefix starts with a
+//! NUL, which no real name contains. Two kinds of data are stored like that:
+//!
+//! - A message's [`Extras`], such as its file or the message that it replies to.
+//! - The unreplicated restrictions, such as bans, that the client takes along to its next server.
 
 use std::collections::BTreeMap;
 
@@ -18,19 +26,31 @@ use crate::types::strings::hex;
 use crate::types::time::Key;
 use crate::wire::session::{Level, Target, by_id, id_and_name};
 
-/// The highest valid message number. The next client continues from the highest number that it
-/// finds.
+/// The highest valid message number. A new client counts on from the highest number in its journal,
+/// so a damaged record must not bring that count close to overflowing.
 const NTH_MAX: u64 = 1 << 48;
 
-/// A journal record. Messages are numbered in submission order, and a number is not reused while
-/// its message is pending.
+/// The number in a record that is not about a message. Messages are numbered from 1.
+const NO_MESSAGE: u64 = 0;
+
+/// Starts a room name that encodes a restriction.
+const RESTRICTION_PREFIX: &str = "\0restriction ";
+
+/// Starts a room name that encodes the key of a restriction which the client no longer needs.
+const RESTRICTION_END_PREFIX: &str = "\0restriction-end ";
+
+/// Starts a room name that encodes a message's real recipient and its extras.
+const EXTRAS_PREFIX: &str = "\0extras ";
+
+/// One change to the journal. A record refers to a message by its number, `nth`. Messages are
+/// numbered in submission order, and a number is not reused while its message is pending.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JournalRecord {
     /// The account that owns the messages.
     Account(AccountId),
-    /// A message was submitted.
+    /// A message was submitted. A later `Said` with the same number replaces it.
     Said {
-        /// Its number.
+        /// The message's number.
         nth: u64,
         /// The recipient.
         to: Target,
@@ -41,44 +61,47 @@ pub enum JournalRecord {
     },
     /// A message was assigned this id.
     Named {
-        /// Its number.
+        /// The message's number.
         nth: u64,
         /// Its id.
         mid: Mid,
     },
     /// The recipient's nick was resolved to this account.
     Meant {
-        /// Its number.
+        /// The message's number.
         nth: u64,
         /// The recipient's account.
         account: AccountId,
     },
-    /// A message was replicated or rejected and must not be resent.
+    /// A message must not be resent, because it was replicated, rejected or withdrawn.
     Done {
-        /// Its number.
+        /// The message's number.
         nth: u64,
     },
 }
 
 impl JournalRecord {
     /// Encodes records as bytes.
-    pub fn encode(notes: &Vec<Self>) -> Vec<u8> {
+    pub fn encode(records: &Vec<Self>) -> Vec<u8> {
         let mut bytes = Vec::new();
-        crate::wire::Payload::append(notes, &mut bytes);
+        crate::wire::Payload::append(records, &mut bytes);
         bytes
     }
 
     /// Decodes records. Returns `None` if the bytes are malformed or a message number is out of
     /// range.
     pub fn decode(bytes: &[u8]) -> Option<Vec<Self>> {
-        let notes: Option<Vec<Self>> = crate::wire::Payload::parse(0, bytes).ok();
-        notes.filter(|notes| notes.iter().all(|note| note.nth() <= NTH_MAX))
+        // The frame kind only labels the error, which is discarded here.
+        let frame_kind = 0;
+        let records: Vec<Self> = crate::wire::Payload::parse(frame_kind, bytes).ok()?;
+        let are_numbers_valid = records.iter().all(|record| record.nth() <= NTH_MAX);
+        are_numbers_valid.then_some(records)
     }
 
-    /// The number of the message that the record refers to, or 0 for none.
+    /// The number of the message that the record refers to, or [`NO_MESSAGE`].
     const fn nth(&self) -> u64 {
         match self {
-            Self::Account(_) => 0,
+            Self::Account(_) => NO_MESSAGE,
             Self::Said { nth, .. }
             | Self::Named { nth, .. }
             | Self::Meant { nth, .. }
@@ -100,108 +123,110 @@ pub struct Waiting {
     pub mid: Option<Mid>,
 }
 
-/// The state that results from applying journal records.
+/// The contents of a journal, which result from applying its records in order.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Journal {
+    /// The account that owns the messages, if it is known.
     account: Option<AccountId>,
     /// Pending messages by number, which is submission order.
     messages: BTreeMap<u64, Waiting>,
-    /// The rooms of the messages that are addressed by room id.
+    /// The rooms of the messages that are addressed by room ID, by message number.
     rooms: BTreeMap<u64, RoomId>,
-    /// The extras of the messages that are replies or have files.
+    /// The extras of the messages that have any, by message number.
     extras: BTreeMap<u64, Extras>,
-    /// The unreplicated restrictions that the messages, or those of a later run, may rely on.
+    /// The unreplicated restrictions that these messages, or later ones, may rely on. A restriction
+    /// is identified by the key of its event. It has an entry for each of its [`Dependents`], which
+    /// say which messages rely on it, such as those in one room.
     restrictions: BTreeMap<(Key, Dependents), UnreplicatedRestriction>,
 }
 
-/// A restriction is recorded as a message to a room whose name is this prefix, followed by the encoded restriction.
-const RESTRICTION_PREFIX: &str = "\0restriction ";
-
-/// A restriction that no longer needs to be carried is recorded likewise, with its encoded key.
-const RESTRICTION_END_PREFIX: &str = "\0restriction-end ";
-
+/// The records that add a restriction to the journal.
 pub(super) fn restriction_notes(restriction: &UnreplicatedRestriction) -> [JournalRecord; 2] {
-    disguise(RESTRICTION_PREFIX, restriction)
+    disguise_as_message(RESTRICTION_PREFIX, restriction)
 }
 
+/// The records that remove the restriction with this key from the journal.
 pub(super) fn restriction_end_notes(key: Key) -> [JournalRecord; 2] {
-    disguise(RESTRICTION_END_PREFIX, &key)
+    disguise_as_message(RESTRICTION_END_PREFIX, &key)
 }
 
-/// Records a value as a message. The second record keeps versions before 0.6.0 from sending the first.
-fn disguise(prefix: &str, value: &impl Serialize) -> [JournalRecord; 2] {
-    let encoded = hex::encode(&crate::types::to_bytes(value));
-    let to = Target::Room(format!("{prefix}{encoded}"));
+/// Encodes a value in the room name of an empty message. Versions before 0.6.0 take that for a real
+/// message, so the second record marks it as done, which keeps them from sending it.
+fn disguise_as_message(prefix: &str, value: &impl Serialize) -> [JournalRecord; 2] {
+    let to = target_with_payload(prefix, &crate::types::to_bytes(value));
     [
-        JournalRecord::Said { nth: 0, to, text: String::new(), level: Level::Stored },
-        JournalRecord::Done { nth: 0 },
+        JournalRecord::Said { nth: NO_MESSAGE, to, text: String::new(), level: Level::Stored },
+        JournalRecord::Done { nth: NO_MESSAGE },
     ]
 }
 
+/// The value that [`disguise_as_message`] has encoded in `to` under this prefix, if there is one.
 fn disguised_in<T: DeserializeOwned>(prefix: &str, to: &Target) -> Option<T> {
-    let Target::Room(name) = to else { return None };
-    postcard::from_bytes(&hex::decode(name.strip_prefix(prefix)?)?).ok()
+    let payload = payload_in(prefix, to)?;
+    postcard::from_bytes(&payload).ok()
 }
 
-/// [`JournalRecord`] can't grow, so a message with extras is recorded as one to a room whose name is this
-/// prefix, followed by the encoded recipient and extras. No real name contains a control character.
-const EXTRAS_PREFIX: &str = "\0extras ";
+/// A room target whose name is `prefix`, followed by `payload` in hexadecimal.
+fn target_with_payload(prefix: &str, payload: &[u8]) -> Target {
+    Target::Room(format!("{prefix}{}", hex::encode(payload)))
+}
 
-/// The target as it is stored in the journal, bound to `room` if that is known. By the time that it is sent, its
-/// name may belong to another room.
+/// The payload of a target that [`target_with_payload`] made with this prefix, or else `None`.
+fn payload_in(prefix: &str, to: &Target) -> Option<Vec<u8>> {
+    let Target::Room(name) = to else { return None };
+    hex::decode(name.strip_prefix(prefix)?)
+}
+
+/// Encodes a message's recipient, room and extras as the target of its `Said` record.
 pub(super) fn journal_target(to: &Target, room: Option<RoomId>, extras: &Extras) -> Target {
+    // Add the room's ID if it is known. After a restart, the name may belong to another room.
     let to = match (to, room) {
         (Target::Room(name), Some(room)) => Target::Room(by_id(room, name)),
         _ => to.clone(),
     };
+    // `is_empty` does not consider the message's kind, such as a poll.
     if extras.is_empty() && extras.kind.is_none() {
         return to;
     }
 
-    let mut bytes = crate::types::to_bytes(&(to, extras));
-    if extras.needs_activity() || extras.kind.is_some() {
-        bytes.extend(crate::types::to_bytes(&(extras.is_thread_only, extras.is_urgent)));
-        bytes.extend(Extensions::marking(extras.kind).encode());
+    // Serialising `Extras` covers only the reply and the file. Two flags and the kind follow, if
+    // any of them is set.
+    let mut payload = crate::types::to_bytes(&(to, extras));
+    let has_flags = extras.needs_activity();
+    if has_flags || extras.kind.is_some() {
+        payload.extend(crate::types::to_bytes(&(extras.is_thread_only, extras.is_urgent)));
+        payload.extend(Extensions::marking(extras.kind).encode());
     }
-    Target::Room(format!("{EXTRAS_PREFIX}{}", hex::encode(&bytes)))
+    target_with_payload(EXTRAS_PREFIX, &payload)
 }
 
-/// The recipient and the extras in a journal's target, if it has any.
+/// Decodes the real recipient and the extras from a target that [`journal_target`] made. Returns
+/// `None` if the target has no extras.
 fn extras_in(to: &Target) -> Option<(Target, Extras)> {
-    let Target::Room(name) = to else { return None };
-    let bytes = hex::decode(name.strip_prefix(EXTRAS_PREFIX)?)?;
-    let ((to, mut extras), rest) = postcard::take_from_bytes::<(Target, Extras)>(&bytes).ok()?;
-    let (switches, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
-    (extras.is_thread_only, extras.is_urgent) = switches;
-    extras.kind = Extensions::decode(rest).mark();
-    Some((to, extras))
+    let payload = payload_in(EXTRAS_PREFIX, to)?;
+    let ((recipient, mut extras), rest) =
+        postcard::take_from_bytes::<(Target, Extras)>(&payload).ok()?;
+
+    // The payload may end here. Both flags are then false, and there is no kind.
+    let (flags, encoded_kind) = postcard::take_from_bytes(rest).unwrap_or_default();
+    (extras.is_thread_only, extras.is_urgent) = flags;
+    extras.kind = Extensions::decode(encoded_kind).mark();
+    Some((recipient, extras))
 }
 
 impl Journal {
     /// Applies a record. Records about messages that are not pending are ignored.
-    pub fn apply(&mut self, note: JournalRecord) {
-        match note {
+    pub fn apply(&mut self, record: JournalRecord) {
+        match record {
             JournalRecord::Account(account) => self.account = Some(account),
-            JournalRecord::Said { nth, mut to, text, level } => {
+            JournalRecord::Said { nth, to, text, level } => {
                 if let Some(restriction) = disguised_in(RESTRICTION_PREFIX, &to) {
-                    return self.add_restriction(restriction);
+                    self.add_restriction(restriction);
+                } else if let Some(ended) = disguised_in::<Key>(RESTRICTION_END_PREFIX, &to) {
+                    self.restrictions.retain(|(key, _), _| *key != ended);
+                } else {
+                    self.add_message(nth, to, text, level);
                 }
-                if let Some(ended) = disguised_in::<Key>(RESTRICTION_END_PREFIX, &to) {
-                    return self.restrictions.retain(|(key, _), _| *key != ended);
-                }
-
-                if let Some((recipient, extras)) = extras_in(&to) {
-                    to = recipient;
-                    self.extras.insert(nth, extras);
-                }
-
-                if let Target::Room(room_ref) = &mut to
-                    && let (Some(room), name) = id_and_name(room_ref)
-                {
-                    self.rooms.insert(nth, room);
-                    *room_ref = name.to_owned();
-                }
-                self.messages.insert(nth, Waiting { to, text, level, mid: None });
             }
             JournalRecord::Named { nth, mid } => {
                 if let Some(message) = self.messages.get_mut(&nth) {
@@ -221,6 +246,23 @@ impl Journal {
         }
     }
 
+    /// Adds a message. `to` is a target that [`journal_target`] made, and is taken apart again.
+    fn add_message(&mut self, nth: u64, mut to: Target, text: String, level: Level) {
+        if let Some((recipient, extras)) = extras_in(&to) {
+            to = recipient;
+            self.extras.insert(nth, extras);
+        }
+
+        if let Target::Room(room_ref) = &mut to
+            && let (Some(room), name) = id_and_name(room_ref)
+        {
+            self.rooms.insert(nth, room);
+            *room_ref = name.to_owned();
+        }
+        self.messages.insert(nth, Waiting { to, text, level, mid: None });
+    }
+
+    /// Adds a restriction. If there are too many, the oldest is dropped.
     pub(super) fn add_restriction(&mut self, restriction: UnreplicatedRestriction) {
         self.restrictions.insert((restriction.key, restriction.dependents), restriction);
         if self.restrictions.len() > RESTRICTIONS_MAX {
@@ -228,19 +270,21 @@ impl Journal {
         }
     }
 
-    /// The restrictions that must reach a server before the messages. Some may have been replicated since.
+    /// The restrictions that must reach a server before the messages. Some of them may have been
+    /// replicated since they were recorded.
     pub(super) fn restrictions(&self) -> impl Iterator<Item = UnreplicatedRestriction> {
         self.restrictions.values().cloned()
     }
 
-    /// What is left without the messages and their owner. Any account can carry the restrictions.
+    /// Drops the messages and their account, and keeps only the restrictions. Those are not tied to
+    /// an account, so any client can take them along.
     #[doc(hidden)]
     #[must_use]
     pub fn into_unowned(self) -> Self {
         Self { restrictions: self.restrictions, ..Self::default() }
     }
 
-    /// The restrictions that `known` lacks.
+    /// Returns a journal with only those of the restrictions that `known` lacks.
     #[doc(hidden)]
     #[must_use]
     pub fn restrictions_beyond(&self, known: &Self) -> Self {
@@ -249,7 +293,8 @@ impl Journal {
         Self { restrictions, ..Self::default() }
     }
 
-    /// Applies another holder's changes to the restrictions: it had those of `before`, and now has those of `after`.
+    /// Removes the restrictions of `before`, and then adds those of `after`. Programs that share a
+    /// journal use this to save their own changes without losing each other's.
     #[doc(hidden)]
     pub fn update_restrictions(&mut self, before: &Self, after: &Self) {
         self.restrictions.retain(|id, _| !before.restrictions.contains_key(id));
@@ -258,16 +303,20 @@ impl Journal {
 
     /// The shortest list of records that reproduces this state.
     pub fn notes(&self) -> Vec<JournalRecord> {
-        let mut notes: Vec<JournalRecord> =
+        let mut records: Vec<JournalRecord> =
             self.account.map(JournalRecord::Account).into_iter().collect();
-        for (nth, message) in &self.messages {
+
+        for (&nth, message) in &self.messages {
             let Waiting { to, text, level, mid } = message.clone();
-            let to = journal_target(&to, self.room(*nth), &self.extras(*nth));
-            notes.push(JournalRecord::Said { nth: *nth, to, text, level });
-            notes.extend(mid.map(|mid| JournalRecord::Named { nth: *nth, mid }));
+            let to = journal_target(&to, self.room(nth), &self.extras(nth));
+            records.push(JournalRecord::Said { nth, to, text, level });
+            if let Some(mid) = mid {
+                records.push(JournalRecord::Named { nth, mid });
+            }
         }
-        notes.extend(self.restrictions().flat_map(|restriction| restriction_notes(&restriction)));
-        notes
+
+        records.extend(self.restrictions().flat_map(|restriction| restriction_notes(&restriction)));
+        records
     }
 
     /// The account that owns the messages, if known.
@@ -280,7 +329,7 @@ impl Journal {
         &self.messages
     }
 
-    /// The room of a message that is addressed by room id.
+    /// The room of the message with this number, if the message is addressed by room ID.
     pub fn room(&self, nth: u64) -> Option<RoomId> {
         self.rooms.get(&nth).copied()
     }
@@ -295,17 +344,17 @@ impl Journal {
         self.extras.get(&nth).cloned().unwrap_or_default()
     }
 
-    /// Whether no message is pending.
+    /// Whether no message is pending. The journal may still have an account and restrictions.
     pub fn is_empty(&self) -> bool {
         self.messages.is_empty()
     }
 }
 
 impl FromIterator<JournalRecord> for Journal {
-    fn from_iter<I: IntoIterator<Item = JournalRecord>>(notes: I) -> Self {
+    fn from_iter<I: IntoIterator<Item = JournalRecord>>(records: I) -> Self {
         let mut journal = Self::default();
-        for note in notes {
-            journal.apply(note);
+        for record in records {
+            journal.apply(record);
         }
         journal
     }
@@ -334,7 +383,7 @@ mod tests {
     #[test]
     fn journal_round_trips_through_minimal_records() {
         let account = AccountId::new(7);
-        let all = [
+        let records = [
             submitted(1),
             submitted(2),
             JournalRecord::Account(account),
@@ -345,8 +394,8 @@ mod tests {
             JournalRecord::Meant { nth: 3, account },
             JournalRecord::Done { nth: 9 },
         ];
-        let journal: Journal = all.into_iter().collect();
-        let meant = JournalRecord::Said {
+        let journal: Journal = records.into_iter().collect();
+        let resolved_message = JournalRecord::Said {
             nth: 3,
             to: Target::Account(account),
             text: "text 3".into(),
@@ -356,7 +405,7 @@ mod tests {
             JournalRecord::Account(account),
             submitted(1),
             JournalRecord::Named { nth: 1, mid: Mid::new(5) },
-            meant,
+            resolved_message,
         ];
         assert_eq!(journal.notes(), fewest);
         assert_eq!(journal.notes().into_iter().collect::<Journal>(), journal);
