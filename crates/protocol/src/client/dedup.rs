@@ -1,4 +1,9 @@
-//! Deduplicates delivered timeline entries.
+//! Remembers which timeline entries were delivered to the application, to recognise duplicates.
+//!
+//! An entry can arrive twice in two ways. After a failover, the new server replays every event that
+//! the client's cursor does not cover. And a sender who fails over resends their message, which can
+//! then become a second event with the same message ID. `rooms.rs` checks each entry against a
+//! [`DeliveredSet`] before it delivers the entry.
 
 use std::collections::VecDeque;
 
@@ -8,54 +13,85 @@ use crate::types::small_map::SmallMap;
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
 
-/// The maximum number of entries remembered, even if the cursor does not cover them. Beyond that,
-/// duplicates are delivered. A server replays at most 10,000 entries before it asks for a refetch.
+/// The maximum number of entries in a [`DeliveredSet`]. Beyond that, entries are forgotten even if
+/// the cursor does not cover them, so their duplicates would be delivered. The limit is well above
+/// the 10,000 entries that a server replays at most.
 const SEEN_MAX: usize = 65_536;
 
-/// The entries delivered in one room. A message or a kick, which can both be resent, is identified by its sender
-/// and its ID, and another entry by its origin and its number.
+/// What an entry has in common with its duplicates.
+///
+/// A message or a kick can be resent, so it is identified by its sender and its message ID. Any
+/// other entry is identified by its origin and its sequence number. Account IDs and origins are
+/// both random, so the two kinds don't collide.
+#[derive(Clone, Copy, Debug)]
+struct EntryIdentity {
+    /// The sender's account, or the origin.
+    source: u128,
+    /// The message ID, or the sequence number.
+    id: u128,
+}
+
+impl EntryIdentity {
+    fn of(entry: &Line) -> Self {
+        let event = &entry.event;
+        if let Some(message) = entry.identity() {
+            Self { source: message.account.bits(), id: message.mid.bits() }
+        } else if event.kind == Kick::KIND {
+            Self { source: event.actor.bits(), id: event.mid.bits() }
+        } else {
+            Self { source: entry.origin.bits(), id: event.seq.into() }
+        }
+    }
+}
+
+/// The entries that were recently delivered, usually in one room.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DeliveredSet {
-    /// Each entry, its source and its ID. Newest last.
-    order: VecDeque<(EventId, u128, u128)>,
-    /// The sorted IDs of each source. They nearly always increase, so only the ends change. Accounts
-    /// and origins are both random, so they can share a map.
+    /// The event and the identity of each entry, in the order of delivery.
+    order: VecDeque<(EventId, EntryIdentity)>,
+    /// The same identities, for lookup: the sorted IDs of each source. A source's IDs nearly always
+    /// arrive in increasing order, so they are added at the back and removed at the front.
     sources: SmallMap<u128, VecDeque<u128>>,
 }
 
 impl DeliveredSet {
-    /// Records an entry and returns whether it is new. Entries beyond `remembered` are evicted if
-    /// the cursor covers them, since no server sends those again.
+    /// Records an entry, and returns whether it is new. The set keeps at least the newest
+    /// `remembered` entries.
     pub(super) fn insert(&mut self, entry: &Line, remembered: usize, cursor: &Vector) -> bool {
         let event = entry.event.id(Log::of(entry.origin));
-        let (source, id) = match entry.identity() {
-            Some(identity) => (identity.account.bits(), identity.mid.bits()),
-            None if entry.event.kind == Kick::KIND => {
-                (entry.event.actor.bits(), entry.event.mid.bits())
-            }
-            None => (entry.origin.bits(), event.seq.into()),
-        };
-        let ids = self.sources.get_or_default(source);
-        let found = if ids.back() < Some(&id) { Err(ids.len()) } else { ids.binary_search(&id) };
-        let Err(at) = found else { return false };
-        ids.insert(at, id);
-        self.order.push_back((event, source, id));
+        let identity = EntryIdentity::of(entry);
+        let EntryIdentity { source, id } = identity;
 
+        // A new greatest ID needs no search. `Err` is the position at which a missing ID belongs.
+        let ids = self.sources.get_or_default(source);
+        let is_greatest = ids.back().is_none_or(|last| *last < id);
+        let found = if is_greatest { Err(ids.len()) } else { ids.binary_search(&id) };
+        let Err(position) = found else { return false };
+
+        ids.insert(position, id);
+        self.order.push_back((event, identity));
+        self.evict_oldest(remembered, cursor);
+        true
+    }
+
+    /// Forgets the oldest entries until `remembered` are left. Stops early at an entry that the
+    /// cursor does not cover, because a server may replay it, unless the set is over [`SEEN_MAX`].
+    fn evict_oldest(&mut self, remembered: usize, cursor: &Vector) {
         while self.order.len() > remembered
-            && let Some(&(event, source, id)) = self.order.front()
+            && let Some(&(event, EntryIdentity { source, id })) = self.order.front()
             && (cursor.covers(event) || self.order.len() > SEEN_MAX)
         {
             self.order.pop_front();
+
             let ids = self.sources.get_or_default(source);
             let found = if ids.front() == Some(&id) { Ok(0) } else { ids.binary_search(&id) };
-            if let Ok(at) = found {
-                ids.remove(at);
+            if let Ok(position) = found {
+                ids.remove(position);
             }
             if ids.is_empty() {
                 self.sources.remove(&source);
             }
         }
-        true
     }
 }
 
@@ -87,8 +123,9 @@ mod tests {
         Line { origin: Origin::new(1), event: Arc::new(event) }
     }
 
-    fn upto(upto: u64) -> Vector {
-        [(Log::of(Origin::new(1)), upto)].into_iter().collect()
+    /// A cursor that covers the entries up to `last_seq`.
+    fn upto(last_seq: u64) -> Vector {
+        [(Log::of(Origin::new(1)), last_seq)].into_iter().collect()
     }
 
     #[test]
@@ -97,7 +134,7 @@ mod tests {
         for seq in 1..=10 {
             assert!(seen.insert(&timeline_entry(seq), 4, &upto(3)));
         }
-        assert_eq!(seen.order.len(), 7, "lines 4 to 10 may come again after a fail-over");
+        assert_eq!(seen.order.len(), 7, "entries 4 to 10 may be replayed after a failover");
         seen.insert(&timeline_entry(11), 4, &upto(11));
         assert_eq!(seen.order.len(), 4);
         assert!(!seen.insert(&timeline_entry(9), 4, &upto(11)), "still remembered");
@@ -128,6 +165,7 @@ mod tests {
     #[test]
     fn ids_in_any_order_are_remembered_until_they_are_evicted() {
         let mut seen = DeliveredSet::default();
+        // The sequence numbers that `seen` should contain: the last 16 that were new.
         let mut model = VecDeque::new();
         let mut rng = Rng::new(1);
         for _ in 0..2000 {

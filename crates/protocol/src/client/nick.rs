@@ -1,4 +1,9 @@
-//! Tracks the account's name and the name to request at the next server.
+//! Tracks the account's nickname, so that it survives a failover.
+//!
+//! The client has two names. `nick` is the name that it asks for each time it attaches to a server.
+//! `assigned_nick` is the name that the servers have given the account. The two differ if another
+//! user holds the requested name. The account then gets a *substitute*, which is the requested name
+//! followed by `~` and a suffix.
 
 use super::Client;
 use super::io::ClientEvent;
@@ -8,46 +13,62 @@ use crate::types::id::RequestId;
 use crate::types::time::Key;
 use crate::wire::session::{Named, check_nick};
 
+/// The request ID in a [`Named`] that answers no request. Requests are numbered from 1.
+const NO_REQUEST: RequestId = RequestId(0);
+
 impl Client {
-    /// Handles the name in a server's `Welcome`.
-    pub(super) fn on_welcome_nick(&mut self, nick: String) {
-        match &self.nick {
-            // The client had the requested name and nobody else took it. So the account has changed
-            // its name since, which the server reports next.
-            Some(wanted)
-                if self.assigned_nick == *wanted && !nick.starts_with(&format!("{wanted}~")) => {}
-            Some(wanted) if *wanted != nick && self.assigned_nick != nick => {
+    /// Records the name that a server has assigned in its `Welcome`. If the requested name turns
+    /// out to be taken, tells the application.
+    pub(super) fn on_welcome_nick(&mut self, assigned: String) {
+        if let Some(wanted) = &self.nick {
+            // If the account had the requested name and has no substitute for it now, any other
+            // name means that the account was renamed. The server reports that separately.
+            let had_wanted_name = self.assigned_nick == *wanted;
+            let is_kept_or_renamed = had_wanted_name && !is_substitute_for(&assigned, wanted);
+
+            let is_taken = !is_kept_or_renamed && assigned != *wanted;
+            let is_already_reported = assigned == self.assigned_nick;
+            if is_taken && !is_already_reported {
                 let taken = Some(wanted.clone());
-                self.emit(ClientEvent::Named { nick: nick.clone(), taken });
+                self.emit(ClientEvent::Named { nick: assigned.clone(), taken });
             }
-            Some(_) => {}
-            // A name with a suffix is a substitute for a taken one and cannot be requested.
-            None => self.nick = check_nick(&nick).is_ok().then(|| nick.clone()),
+        } else if check_nick(&assigned).is_ok() {
+            // Ask for this name from now on. A substitute fails the check, and can't be requested.
+            self.nick = Some(assigned.clone());
         }
-        self.assigned_nick = nick;
+        self.assigned_nick = assigned;
     }
 
+    /// Handles a new name during a session. Either this client asked for the change, or another
+    /// user's claim to the old name has forced it.
     pub(super) fn on_named(&mut self, named: Named) {
-        // After a failover, request the preferred name again in case it has become free.
+        // If the requested name is taken, ask the next server for it again. It may be free by then.
         self.nick = Some(named.taken.clone().unwrap_or_else(|| named.nick.clone()));
         self.assigned_nick.clone_from(&named.nick);
-        if named.request == RequestId(0) {
+
+        if named.request == NO_REQUEST {
             self.emit(ClientEvent::Named { nick: named.nick, taken: named.taken });
         } else {
             self.answer(named.request, Answer::Named(named));
         }
     }
 
-    /// Adopts a name change made by another session of the account, so that it survives a failover.
+    /// If `event` is the newest name change of this account, asks for that name from now on.
+    /// Another session may have made the change, and this client's next attach must not undo it.
     pub(super) fn note_name(&mut self, event: &Event, key: Key) {
         if event.kind != super::rooms::KIND_NICK || Some(event.actor) != self.account {
             return;
         }
         if let Some(Body::Nick(body)) = event.body()
-            && self.named_at.is_none_or(|at| at < key)
+            && self.named_at.is_none_or(|newest_change| newest_change < key)
         {
             self.named_at = Some(key);
             self.nick = Some(body.nick);
         }
     }
+}
+
+/// Whether `assigned` is a name that servers give out because `wanted` is taken.
+fn is_substitute_for(assigned: &str, wanted: &str) -> bool {
+    assigned.starts_with(&format!("{wanted}~"))
 }
