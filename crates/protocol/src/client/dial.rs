@@ -1,16 +1,22 @@
 //! Chooses which server to dial next, and when.
 //!
-//! Unless the user prefers a server, the list is ordered by a rendezvous hash of the account. This
-//! spreads the clients of a dead server across all others and keeps one account's sessions on one
-//! server. A failed server backs off exponentially while the others are dialled immediately. It
-//! also sorts after all servers that have not failed since, even when its backoff is over.
-//! Otherwise two servers that reject the client slowly would be tried in turn forever.
+//! The [`Dialer`] only keeps records about the known addresses. The client (`connect.rs`) opens the
+//! connections, *attaches* to a server, which starts a session, and reports each outcome here.
 //!
-//! A silent server may be dead or partitioned, but it may also be distant or busy with thousands of
-//! dials. Its dial therefore continues in the *background* when the next server is dialled a second
-//! later, and the client attaches to whichever answers first. Each silent server costs one second,
-//! however long it stays silent, and a handshake gets the time that it needs. There is at most one
-//! dial per server.
+//! **Order.** A server that the user prefers comes first. The others are sorted by a hash of the
+//! account and the server's name (rendezvous hashing). This keeps an account's sessions on one
+//! server, and spreads the clients of a dead server across all others. A cluster can have several
+//! *sites*, or locations. Servers at another site than the client's last server are *remote*, and
+//! are dialled after the local ones.
+//!
+//! **Failures.** A failed server backs off exponentially, while the others are dialled immediately.
+//! Even after its backoff, it comes after all servers that have not failed since. Otherwise two
+//! servers that reject the client slowly would be tried in turn forever.
+//!
+//! **Background dials.** A silent server may be dead, but it may also be distant or busy. So after
+//! a second, its dial continues in the *background* while the next server is dialled, and the
+//! client attaches to whichever answers first. A silent server thus delays the client by only one
+//! second, and a slow handshake still gets the time that it needs.
 
 use std::time::Duration;
 
@@ -24,66 +30,90 @@ use crate::wire::session::ServerAddr;
 use super::config::{Config, Roam, Timing};
 use super::io::Conn;
 
-/// How long a server that rejected a write is expected to reject others, and how long a server that
-/// could not be attached to is not worth leaving another server for.
+/// How long the client avoids a server that has rejected a write, or has failed a dial or attach.
 const AVOID_DURATION: Duration = Duration::from_secs(10);
-/// The maximum number of servers that a client remembers. A longer list is truncated.
+/// The maximum number of addresses that a client remembers. Further ones are ignored.
 const KNOWN_MAX: usize = 256;
-/// The maximum number of addresses that are tried at once in the search for a majority.
+/// The maximum number of addresses that the client dials at once when its server is cut off and it
+/// looks for one that has a majority.
 const CANDIDATES_MAX: usize = 16;
-/// How long a dial or a request may take on a slow link.
+/// The longest that a timeout grows on a slow link. A request gets at most this long, and a
+/// background dial gets this long after each sign of progress.
 pub(super) const PROGRESS_LIMIT: Duration = Duration::from_secs(60);
 
+/// The rank of the address that the user prefers. Every other address has a higher one.
+const PREFERRED_RANK: u64 = 0;
+/// The lowest rank that any other address can have.
+const ORDINARY_RANK_MIN: u64 = 1;
+
+/// A dial that continues while other servers are tried.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct BackgroundDial {
+    conn: Conn,
+    deadline: Time,
+}
+
+/// One address, and what the client knows about the server there. A server that has several
+/// addresses has an entry for each, with the same name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct KnownServer {
+    /// The server's name, or `None` if only the address is known so far.
     name: Option<ServerName>,
     addr: String,
-    /// The server is not dialled before this time.
+    /// The address is not dialled before this time.
     retry_at: Time,
-    /// The background dial to this server, and its deadline.
-    background_dial: Option<(Conn, Time)>,
-    /// The back-off of the next failure.
-    step: Duration,
-    /// The attach timeout.
-    attach: Duration,
+    /// While an address has a background dial, it is not dialled again.
+    background_dial: Option<BackgroundDial>,
+    /// The backoff that the next failure will cause, before jitter.
+    next_backoff: Duration,
+    /// How long the next attach may take.
+    attach_timeout: Duration,
     /// Whether the last dial reached a server outside this cluster.
-    untrusted: bool,
-    /// The sequence number of its last failure since the client last attached, or 0 if it has not
-    /// failed.
-    failure: u64,
-    /// Until when it is expected to reject writes.
+    is_untrusted: bool,
+    /// The value of the dialer's `failures` after this address last failed, so a higher number is a
+    /// more recent failure. It is 0 if the address has not failed since the client last attached.
+    failure_number: u64,
+    /// Until when the server is expected to reject writes.
     read_only_until: Time,
-    /// Until when the client will not leave another server for this one.
+    /// Until when the client will not leave another server for this one, after a failed dial or
+    /// attach.
     unreliable_until: Time,
-    /// Whether the address has led to different servers.
+    /// Whether the address has led to different servers, as a load balancer's does.
     is_shared: bool,
-    /// Whether it is at another site than the last server.
+    /// Whether the server is at another site than the client's last server.
     is_remote: bool,
-    /// When it was last dialled.
+    /// When the last dial started.
     dialled_at: Time,
-    /// When that dial connected, if it then had to wait for another attach.
+    /// When the last dial connected. Only set if the connection then had to wait, because the
+    /// client was attaching to another server.
     connected_at: Option<Time>,
-    /// The list's order: lower is dialled first. Only the server that the user prefers has rank 0.
+    /// The sort key of the list. Other things being equal, a lower rank is dialled first.
     rank: u64,
 }
 
+/// The known addresses, and the state that decides which of them is dialled next.
 #[derive(Clone, Debug)]
 pub(super) struct Dialer {
+    /// The addresses, sorted by rank.
     known: Vec<KnownServer>,
     /// The number of failures since the client last attached.
     failures: u64,
+    /// Whether the user prefers one address, or allows only that one.
     roam: Roam,
     timing: Timing,
 }
 
 impl KnownServer {
-    /// When it may be dialled.
+    /// When the address may be dialled: once its backoff and any background dial are over.
     fn free_at(&self) -> Time {
-        self.background_dial.map_or(self.retry_at, |(_, until)| until.max(self.retry_at))
+        match self.background_dial {
+            Some(dial) => dial.deadline.max(self.retry_at),
+            None => self.retry_at,
+        }
     }
 
     fn has_background_dial(&self, conn: Conn) -> bool {
-        self.background_dial.is_some_and(|(dial, _)| dial == conn)
+        self.background_dial.is_some_and(|dial| dial.conn == conn)
     }
 
     /// Whether one of `servers` has this server's name.
@@ -102,11 +132,10 @@ impl Dialer {
         };
 
         if let Roam::First(addr) | Roam::Only(addr) = &config.roam {
-            dialer.add(None, addr, 0);
+            dialer.add(None, addr, PREFERRED_RANK);
         }
 
-        // The order is random until the account is known. `| 1` leaves rank 0 to a preferred
-        // server.
+        // The order is random until the account is known. `| 1` avoids `PREFERRED_RANK`.
         for server in &config.servers {
             dialer.add(Some(&server.name), &server.addr, rng.bits() | 1);
         }
@@ -144,14 +173,14 @@ impl Dialer {
             addr: addr.to_owned(),
             retry_at: Time::default(),
             background_dial: None,
-            step: self.timing.backoff_min,
-            attach: self.timing.attach,
-            untrusted: false,
+            next_backoff: self.timing.backoff_min,
+            attach_timeout: self.timing.attach,
+            is_untrusted: false,
             is_shared: false,
             is_remote: false,
             dialled_at: Time::default(),
             connected_at: None,
-            failure: 0,
+            failure_number: 0,
             read_only_until: Time::default(),
             unreliable_until: Time::default(),
             rank,
@@ -162,7 +191,7 @@ impl Dialer {
         self.known.sort_by(|a, b| (a.rank, &a.addr).cmp(&(b.rank, &b.addr)));
     }
 
-    /// Servers of this site whose names are known.
+    /// The servers whose names are known, apart from the remote ones.
     pub(super) fn named_servers(&self) -> Vec<ServerAddr> {
         let mut servers = Vec::new();
         for known in &self.known {
@@ -176,13 +205,15 @@ impl Dialer {
         servers
     }
 
-    /// Returns the first server that is not backing off, accepts writes and has not failed. If all
-    /// have failed, returns the one that failed longest ago.
+    /// Returns the best address to dial now, or `None` if none may be dialled yet.
     pub(super) fn next(&self, now: Time) -> Option<String> {
         let ready = self.known.iter().filter(|known| known.free_at() <= now);
+
+        // In order of importance, the best server accepts writes, has not failed or failed longest
+        // ago, and is local. `min_by_key` returns the first of equals, so the rank breaks ties.
         let best = ready.min_by_key(|known| {
             let rejects_writes = known.read_only_until > now;
-            (rejects_writes, known.failure, known.is_remote)
+            (rejects_writes, known.failure_number, known.is_remote)
         })?;
         Some(best.addr.clone())
     }
@@ -200,22 +231,24 @@ impl Dialer {
         }
     }
 
-    /// How long the last dial to a server has taken.
+    /// How long the last dial to `addr` took to connect. Unless an earlier time was recorded, the
+    /// dial is taken to have connected `now`.
     pub(super) fn dial_time(&self, now: Time, addr: &str) -> Duration {
         let Some(known) = self.find(addr) else { return Duration::ZERO };
         known.connected_at.unwrap_or(now).since(known.dialled_at)
     }
 
-    /// Moves the deadline of a background dial.
-    pub(super) fn extend(&mut self, conn: Conn, until: Time) {
+    /// Sets a new deadline for `conn`, if it is a background dial.
+    pub(super) fn extend_background_dial(&mut self, conn: Conn, deadline: Time) {
         for known in &mut self.known {
             if known.has_background_dial(conn) {
-                known.background_dial = Some((conn, until));
+                known.background_dial = Some(BackgroundDial { conn, deadline });
             }
         }
     }
 
-    /// Adds the servers of other sites, which are dialled after those of this one.
+    /// Adds the servers of other sites, with the last rank. These servers, and no others, count as
+    /// remote from now on.
     pub(super) fn set_remote(&mut self, servers: &[ServerAddr]) {
         for server in servers {
             self.add(Some(&server.name), &server.addr, u64::MAX);
@@ -225,57 +258,62 @@ impl Dialer {
         }
     }
 
-    /// The addresses that may lead to another site than that of `current`.
-    pub(super) fn remote_addresses(&self, current: &str) -> Vec<String> {
+    /// The addresses that may lead to another site, for a client that is connected to
+    /// `current_addr`. If no server is known to be remote, those are all the other addresses.
+    pub(super) fn remote_addresses(&self, current_addr: &str) -> Vec<String> {
         let has_remote = self.known.iter().any(|known| known.is_remote);
-        self.known
-            .iter()
-            .filter(|known| {
-                known.addr != current && (known.is_remote || known.name.is_none() || !has_remote)
-            })
-            .map(|known| known.addr.clone())
-            .collect()
+
+        let mut addresses = Vec::new();
+        for known in &self.known {
+            let may_be_remote = known.is_remote || known.name.is_none() || !has_remote;
+            if may_be_remote && known.addr != current_addr {
+                addresses.push(known.addr.clone());
+            }
+        }
+        addresses
     }
 
-    /// The addresses that may lead to one of these servers. That includes an address that several
-    /// servers share, even if it has led to the `current` server.
-    pub(super) fn addresses_of(&self, servers: &[ServerName], current: &str) -> Vec<String> {
+    /// The addresses that may lead to one of `servers`, for a client that is connected to
+    /// `current_addr`.
+    pub(super) fn addresses_of(&self, servers: &[ServerName], current_addr: &str) -> Vec<String> {
         if servers.is_empty() {
             return Vec::new();
         }
 
         let candidates = self.known.iter().filter(|known| match &known.name {
+            // A shared address may lead to any server, even if it is the current address.
             _ if known.is_shared => true,
             Some(name) => servers.contains(name),
-            None => known.addr != current,
+            None => known.addr != current_addr,
         });
         candidates.take(CANDIDATES_MAX).map(|known| known.addr.clone()).collect()
     }
 
     /// Continues a dial in the background while other servers are tried.
-    pub(super) fn move_to_background(&mut self, addr: &str, conn: Conn, until: Time) {
+    pub(super) fn move_to_background(&mut self, addr: &str, conn: Conn, deadline: Time) {
         if let Some(known) = self.find_mut(addr) {
-            known.background_dial = Some((conn, until));
+            known.background_dial = Some(BackgroundDial { conn, deadline });
             known.connected_at = None;
         }
     }
 
-    /// Records that a background dial has connected and must wait.
-    pub(super) fn has_connected(&mut self, now: Time, conn: Conn) {
+    /// Records that a background dial has connected while the client is attaching to another
+    /// server. The connection waits, in case that attach fails.
+    pub(super) fn mark_waiting(&mut self, now: Time, conn: Conn) {
         if let Some(known) = self.known.iter_mut().find(|known| known.has_background_dial(conn)) {
             known.connected_at = Some(now);
         }
     }
 
-    /// Returns a background connection that is waiting to be used.
-    pub(super) fn connected(&self) -> Option<Conn> {
+    /// Returns a background dial that has connected and is waiting to be used.
+    pub(super) fn waiting_connection(&self) -> Option<Conn> {
         let mut connected = self.known.iter().filter(|known| known.connected_at.is_some());
-        let (conn, _) = connected.find_map(|known| known.background_dial)?;
-        Some(conn)
+        let dial = connected.find_map(|known| known.background_dial)?;
+        Some(dial.conn)
     }
 
-    /// Removes a finished background dial and returns its address.
-    pub(super) fn take(&mut self, conn: Conn) -> Option<String> {
+    /// Removes a background dial and returns its address, or `None` if `conn` is no such dial.
+    pub(super) fn take_background_dial(&mut self, conn: Conn) -> Option<String> {
         let known = self.known.iter_mut().find(|known| known.has_background_dial(conn))?;
         known.background_dial = None;
         Some(known.addr.clone())
@@ -285,25 +323,24 @@ impl Dialer {
     pub(super) fn expire_background_dials(&mut self, at: Time) -> Vec<Conn> {
         let mut expired = Vec::new();
         for known in &mut self.known {
-            if let Some((conn, _)) = known.background_dial.take_if(|(_, until)| *until <= at) {
-                expired.push(conn);
+            if let Some(dial) = known.background_dial.take_if(|dial| dial.deadline <= at) {
+                expired.push(dial.conn);
             }
         }
         expired
     }
 
-    /// The attach timeout for a server. It doubles after each timeout, up to the dial timeout,
-    /// because a server is slow when thousands attach at once and an abandoned attach is wasted
-    /// work.
+    /// How long the next attach at `addr` may take.
     pub(super) fn attach_timeout(&self, addr: &str) -> Duration {
-        self.find(addr).map_or(self.timing.attach, |known| known.attach)
+        self.find(addr).map_or(self.timing.attach, |known| known.attach_timeout)
     }
 
-    /// Records that an attach timed out.
+    /// Doubles the attach timeout of an address, up to the dial timeout. A server is slow when
+    /// thousands of clients attach at once, and each abandoned attach wastes more of its time.
     pub(super) fn on_attach_timeout(&mut self, addr: &str) {
         let max = self.timing.dial.max(self.timing.attach);
         if let Some(known) = self.find_mut(addr) {
-            known.attach = (known.attach * 2).min(max);
+            known.attach_timeout = (known.attach_timeout * 2).min(max);
         }
     }
 
@@ -315,31 +352,34 @@ impl Dialer {
         }
     }
 
-    /// Moves a server to the end of the dialling order, and delays its next dial.
+    /// Moves an address to the end of the dialling order, and delays its next dial.
     fn back_off(&mut self, now: Time, addr: &str, rng: &mut Rng) {
+        // `find_mut` would borrow all of `self`, whose other fields are needed below.
         let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) else { return };
-        known.untrusted = false;
+        // If the server was untrusted this time too, the caller marks it again afterwards.
+        known.is_untrusted = false;
         self.failures += 1;
-        known.failure = self.failures;
+        known.failure_number = self.failures;
 
-        // Wait for a random time between half a step and a whole one.
-        let step = known.step;
-        known.step = (step * 2).min(self.timing.backoff_max);
-        let half = u64::try_from(step.as_micros() / 2).unwrap_or(u64::MAX);
-        let retry_at = now + Duration::from_micros(half.saturating_add(rng.below(half)));
+        // Wait for a random time between half of the backoff and all of it.
+        let backoff = known.next_backoff;
+        known.next_backoff = (backoff * 2).min(self.timing.backoff_max);
+        let half_micros = u64::try_from(backoff.as_micros() / 2).unwrap_or(u64::MAX);
+        let wait_micros = half_micros.saturating_add(rng.below(half_micros));
+        let retry_at = now + Duration::from_micros(wait_micros);
         known.retry_at = retry_at;
         let name = known.name.clone();
 
         // The same server under another address fails in the same way.
         if let Some(name) = name {
-            for twin in self.known.iter_mut().filter(|twin| twin.name.as_ref() == Some(&name)) {
-                twin.retry_at = twin.retry_at.max(retry_at);
+            for alias in self.known.iter_mut().filter(|alias| alias.name.as_ref() == Some(&name)) {
+                alias.retry_at = alias.retry_at.max(retry_at);
             }
         }
     }
 
-    /// Records that this server rejects writes. Returns when another server can be tried, if there
-    /// is one.
+    /// Records that the server at `addr` rejects writes. Returns the earliest time at which another
+    /// server is worth trying, which may be in the past, or `None` if there is no other server.
     pub(super) fn refused(&mut self, now: Time, addr: &str) -> Option<Time> {
         let name = self.find(addr).and_then(|known| known.name.clone());
 
@@ -362,68 +402,73 @@ impl Dialer {
     /// Records that a server outside this cluster answered at this address.
     pub(super) fn mark_untrusted(&mut self, addr: &str) {
         if let Some(known) = self.find_mut(addr) {
-            known.untrusted = true;
+            known.is_untrusted = true;
         }
     }
 
     /// Whether servers outside this cluster answered at every known address.
     pub(super) fn all_untrusted(&self) -> bool {
-        self.known.iter().all(|known| known.untrusted)
+        self.known.iter().all(|known| known.is_untrusted)
     }
 
-    /// Records that the attached server was lost or left. After a short session its backoff keeps
-    /// growing. After a long one all backoffs are reset.
-    pub(super) fn left(&mut self, now: Time, addr: &str, short: bool, rng: &mut Rng) {
-        if !short {
+    /// Records that the session at `addr` has ended, and backs that address off like a failed one.
+    /// After a long session, all backoffs and attach timeouts start again from their initial
+    /// values. After a short one they keep growing.
+    pub(super) fn left(&mut self, now: Time, addr: &str, was_short_session: bool, rng: &mut Rng) {
+        if !was_short_session {
             for known in &mut self.known {
-                known.step = self.timing.backoff_min;
-                known.attach = self.timing.attach;
+                known.next_backoff = self.timing.backoff_min;
+                known.attach_timeout = self.timing.attach;
             }
         }
 
         // A shared address may lead to another server next time, so its backoff stays short.
         for known in self.known.iter_mut().filter(|known| known.is_shared && known.addr == addr) {
-            known.step = known.step.min(self.timing.backoff_min * 2);
+            known.next_backoff = known.next_backoff.min(self.timing.backoff_min * 2);
         }
         self.back_off(now, addr, rng);
     }
 
-    /// Prefers the servers that a stopping server reports being linked to.
+    /// Gives `servers` a head start, by briefly delaying all others. A server that sends its
+    /// clients away recommends where they should go.
     pub(super) fn prefer(&mut self, now: Time, servers: &[ServerAddr]) {
         if servers.is_empty() {
             return;
         }
         for known in &mut self.known {
-            let linked = servers.iter().any(|server| {
+            let is_recommended = servers.iter().any(|server| {
                 server.addr == known.addr || Some(&server.name) == known.name.as_ref()
             });
-            if !linked {
+            if !is_recommended {
                 known.retry_at = known.retry_at.max(now + self.timing.backoff_min);
             }
         }
     }
 
-    /// Applies the server list of a `Welcome`: adds new servers and new addresses, and keeps
-    /// user-supplied addresses as a fallback.
+    /// Records a successful attach at `addr`. The other arguments come from the server's `Welcome`:
+    /// its own name, its list of servers, and the client's account.
+    ///
+    /// Addresses that are not in the list are kept as a fallback, such as those that the user gave.
     pub(super) fn welcome(
         &mut self,
         addr: &str,
-        server: &ServerName,
+        server_name: &ServerName,
         servers: &[ServerAddr],
         account: AccountId,
     ) {
         let attach_timeout = self.timing.attach;
         if let Some(known) = self.find_mut(addr) {
-            if known.name.as_ref().is_some_and(|previous| previous != server) {
+            if known.name.as_ref().is_some_and(|previous| previous != server_name) {
                 known.is_shared = true;
             }
-            known.name = Some(server.clone());
+            known.name = Some(server_name.clone());
             known.retry_at = Time::default();
-            known.attach = attach_timeout;
+            known.attach_timeout = attach_timeout;
         }
 
+        // New addresses get their real rank below.
         for server in servers {
-            self.add(Some(&server.name), &server.addr, 1);
+            self.add(Some(&server.name), &server.addr, ORDINARY_RANK_MIN);
         }
 
         self.failures = 0;
@@ -431,20 +476,21 @@ impl Dialer {
             if known.is_named_in(servers) {
                 known.is_remote = false;
             }
-            known.failure = 0;
+            known.failure_number = 0;
 
-            // The server that the user prefers keeps rank 0, and no other server gets it.
-            if known.rank != 0 {
-                known.rank = rendezvous(account, known).max(1);
+            if known.rank != PREFERRED_RANK {
+                known.rank = rendezvous_rank(account, known).max(ORDINARY_RANK_MIN);
             }
         }
         self.sort();
     }
 }
 
-/// The weight of a server for an account: the same at every client, different for every account.
-fn rendezvous(account: AccountId, known: &KnownServer) -> u64 {
+/// A server's rank for an account: 64 bits of a hash of both. All clients of an account compute the
+/// same ranks, and each account gets different ones.
+fn rendezvous_rank(account: AccountId, known: &KnownServer) -> u64 {
     let name = known.name.as_ref().map_or(known.addr.as_str(), ServerName::as_str);
+    // A version 5 UUID is a SHA-1 hash of a namespace, here the account, and a name.
     let hash = Uuid::new_v5(&Uuid::from_bytes(account.to_bytes()), name.as_bytes());
     hash.as_u64_pair().0
 }
@@ -491,10 +537,10 @@ mod tests {
             dialer.failed(now, &addr, &mut rng);
             dialled.push(addr);
         }
-        let (first, second) = dialled.split_at(4);
-        let all: std::collections::BTreeSet<_> = first.iter().collect();
-        assert_eq!(all.len(), 4, "{dialled:?}");
-        assert_eq!(first, second);
+        let (first_round, second_round) = dialled.split_at(4);
+        let distinct: std::collections::BTreeSet<_> = first_round.iter().collect();
+        assert_eq!(distinct.len(), 4, "{dialled:?}");
+        assert_eq!(first_round, second_round);
     }
 
     #[test]
@@ -506,9 +552,9 @@ mod tests {
             dialer.next_at().unwrap()
         };
         let moments: std::collections::BTreeSet<Time> = (0..2000).map(retry_at).collect();
-        let over = moments.last().unwrap().since(*moments.first().unwrap());
+        let spread = moments.last().unwrap().since(*moments.first().unwrap());
         assert!(moments.len() > 1900, "{} moments", moments.len());
-        assert!(over >= Duration::from_millis(45), "all within {over:?}");
+        assert!(spread >= Duration::from_millis(45), "all within {spread:?}");
     }
 
     #[test]
@@ -516,11 +562,23 @@ mod tests {
         let (mut dialer, mut rng) = dialer(&["s1", "s2", "s3"], Roam::First("s1:1".into()));
         let second = Duration::from_secs(1);
         let now = Time::from_micros(20_000_000);
-        assert_eq!(dialer.refused(now, "s1:1"), Some(Time::default()), "both others may");
+        assert_eq!(
+            dialer.refused(now, "s1:1"),
+            Some(Time::default()),
+            "s2 and s3 can be tried at once"
+        );
         let next = dialer.next(now).unwrap();
         assert_ne!(next, "s1:1");
-        assert_eq!(dialer.next(now + AVOID_DURATION).as_deref(), Some("s1:1"), "it may again");
-        assert_eq!(dialer.refused(now, &next), Some(Time::default()), "the third one");
+        assert_eq!(
+            dialer.next(now + AVOID_DURATION).as_deref(),
+            Some("s1:1"),
+            "s1 is no longer avoided"
+        );
+        assert_eq!(
+            dialer.refused(now, &next),
+            Some(Time::default()),
+            "the third server can be tried at once"
+        );
         let third = dialer.next(now).unwrap();
         assert!(third != next && third != "s1:1", "{third}");
         // The third server is unreachable, which is no reason to leave one that still delivers
@@ -529,13 +587,13 @@ mod tests {
         assert_eq!(
             dialer.refused(now + second, &next),
             Some(now + AVOID_DURATION),
-            "the first again"
+            "s1 is the next server worth trying"
         );
         // A server that the client merely left is a candidate as soon as its backoff ends.
         let (mut dialer, mut rng) = self::dialer(&["s1", "s2"], Roam::Anywhere);
         dialer.left(now, "s1:1", false, &mut rng);
-        let again = dialer.refused(now, "s2:1").unwrap();
-        assert!(again <= now + dialer.timing.backoff_min, "{again:?}");
+        let usable_at = dialer.refused(now, "s2:1").unwrap();
+        assert!(usable_at <= now + dialer.timing.backoff_min, "{usable_at:?}");
     }
 
     #[test]
@@ -548,7 +606,10 @@ mod tests {
         assert_eq!((dialer.next(now), dialer.next_at()), (None, Some(now + second * 2)));
         assert_eq!(dialer.expire_background_dials(now + second * 2), [Conn(2)]);
         assert_eq!(dialer.next(now).as_deref(), Some("s2:1"));
-        assert_eq!((dialer.take(Conn(2)), dialer.take(Conn(1))), (None, Some("s1:1".into())));
+        assert_eq!(
+            (dialer.take_background_dial(Conn(2)), dialer.take_background_dial(Conn(1))),
+            (None, Some("s1:1".into()))
+        );
         assert_eq!(dialer.next(now).as_deref(), Some("s1:1"));
     }
 
@@ -558,7 +619,11 @@ mod tests {
         let mut now = Time::from_micros(1_000_000);
         dialer.failed(now, "s1:1", &mut rng);
         now = now + dialer.timing.backoff_max;
-        assert_ne!(dialer.next(now).as_deref(), Some("s1:1"), "it waits no more, and has failed");
+        assert_ne!(
+            dialer.next(now).as_deref(),
+            Some("s1:1"),
+            "s1's backoff is over, but it still comes last"
+        );
         dialer.welcome("s2:1", &ServerName::new("s2").unwrap(), &[], AccountId::new(1));
         assert_eq!(dialer.next(now).as_deref(), Some("s1:1"));
         dialer.failed(now, "s1:1", &mut rng);
@@ -569,13 +634,13 @@ mod tests {
     fn back_off_doubles_up_to_its_bound() {
         let (mut dialer, mut rng) = dialer(&["s1"], Roam::Anywhere);
         let mut now = Time::default();
-        let mut last = Duration::ZERO;
+        let mut last_wait = Duration::ZERO;
         for _ in 0..10 {
             dialer.failed(now, "s1:1", &mut rng);
-            last = dialer.next_at().unwrap().since(now);
-            now = now + last;
+            last_wait = dialer.next_at().unwrap().since(now);
+            now = now + last_wait;
         }
-        assert!((2500..=5000).contains(&last.as_millis()), "{last:?}");
+        assert!((2500..=5000).contains(&last_wait.as_millis()), "{last_wait:?}");
     }
 
     #[test]
@@ -587,10 +652,14 @@ mod tests {
             dialer.on_attach_timeout("s1:1");
         }
         assert_eq!(waits, [2500, 5000, 10_000, 10_000]);
-        let least = Duration::from_millis(2500);
-        assert_eq!(dialer.attach_timeout("s2:1"), least, "the others are as quick as before");
+        let initial_timeout = Duration::from_millis(2500);
+        assert_eq!(
+            dialer.attach_timeout("s2:1"),
+            initial_timeout,
+            "other servers keep their timeout"
+        );
         dialer.welcome("s1:1", &ServerName::new("s1").unwrap(), &[], AccountId::new(1));
-        assert_eq!(dialer.attach_timeout("s1:1"), least);
+        assert_eq!(dialer.attach_timeout("s1:1"), initial_timeout);
     }
 
     #[test]
@@ -605,44 +674,49 @@ mod tests {
 
     #[test]
     fn accounts_spread_over_the_servers() {
-        let mut first = std::collections::BTreeMap::new();
+        let mut accounts_per_server = std::collections::BTreeMap::new();
         for account in 0..300 {
             let (mut dialer, _) = dialer(&["s1", "s2", "s3"], Roam::Anywhere);
             dialer.welcome("s1:1", &ServerName::new("s1").unwrap(), &[], AccountId::new(account));
-            *first.entry(dialer.next(Time::from_micros(1)).unwrap()).or_insert(0) += 1;
+            *accounts_per_server.entry(dialer.next(Time::from_micros(1)).unwrap()).or_insert(0) +=
+                1;
         }
-        assert!(first.len() == 3 && first.values().all(|n| *n > 60), "{first:?}");
+        assert!(
+            accounts_per_server.len() == 3 && accounts_per_server.values().all(|n| *n > 60),
+            "{accounts_per_server:?}"
+        );
     }
 
     #[test]
     fn long_session_resets_backoff() {
-        let back_off = |short: bool| {
+        let waits_ms = |was_short_session: bool| {
             let (mut dialer, mut rng) = dialer(&["s1", "s2"], Roam::Anywhere);
             for _ in 0..4 {
                 dialer.failed(Time::default(), "s1:1", &mut rng);
                 dialer.failed(Time::default(), "s2:1", &mut rng);
             }
-            dialer.left(Time::default(), "s1:1", short, &mut rng);
+            dialer.left(Time::default(), "s1:1", was_short_session, &mut rng);
             dialer.failed(Time::default(), "s2:1", &mut rng);
             let waits = dialer.known.iter().map(|known| known.retry_at.as_micros() / 1000);
             waits.collect::<Vec<_>>()
         };
-        assert!(back_off(false).iter().all(|ms| (50..=100).contains(ms)));
-        assert!(back_off(true).iter().all(|ms| (800..=1600).contains(ms)));
+        assert!(waits_ms(false).iter().all(|ms| (50..=100).contains(ms)));
+        assert!(waits_ms(true).iter().all(|ms| (800..=1600).contains(ms)));
     }
 
     #[test]
     fn peers_of_stopping_server_come_first() {
         let (mut dialer, _) = dialer(&["s1", "s2", "s3"], Roam::First("s1:1".into()));
         let now = Time::from_micros(5);
-        let moved = ServerAddr { name: ServerName::new("s3").unwrap(), addr: "elsewhere:1".into() };
-        dialer.prefer(now, &[moved]);
-        assert_eq!(dialer.next(now).as_deref(), Some("s3:1"), "by its name");
+        let same_name =
+            ServerAddr { name: ServerName::new("s3").unwrap(), addr: "elsewhere:1".into() };
+        dialer.prefer(now, &[same_name]);
+        assert_eq!(dialer.next(now).as_deref(), Some("s3:1"), "s3 is recognised by its name");
         assert_eq!(dialer.next(now + dialer.timing.backoff_min).as_deref(), Some("s1:1"));
-        let same = ServerAddr { name: ServerName::new("x").unwrap(), addr: "s2:1".into() };
+        let same_addr = ServerAddr { name: ServerName::new("x").unwrap(), addr: "s2:1".into() };
         let (mut dialer, _) = self::dialer(&["s1", "s2", "s3"], Roam::First("s1:1".into()));
-        dialer.prefer(now, &[same]);
-        assert_eq!(dialer.next(now).as_deref(), Some("s2:1"), "by its address");
+        dialer.prefer(now, &[same_addr]);
+        assert_eq!(dialer.next(now).as_deref(), Some("s2:1"), "s2 is recognised by its address");
         dialer.prefer(now, &[]);
         assert_eq!(dialer.next(now).as_deref(), Some("s2:1"));
     }
@@ -666,9 +740,9 @@ mod tests {
         let (mut dialer, mut rng) = dialer(&["s1"], Roam::First("gate:1".into()));
         dialer.welcome("gate:1", &ServerName::new("s1").unwrap(), &[], AccountId::new(1));
         let now = Time::from_micros(1_000_000);
-        assert_eq!(dialer.refused(now, "gate:1"), None, "no other one may take it");
+        assert_eq!(dialer.refused(now, "gate:1"), None, "there is no other server to try");
         dialer.failed(now, "gate:1", &mut rng);
-        assert_eq!(dialer.next(now), None, "it fails under both");
+        assert_eq!(dialer.next(now), None, "both addresses are backing off");
     }
 
     #[test]
@@ -679,7 +753,7 @@ mod tests {
 
         dialer.started(second(1), "s1:1");
         dialer.move_to_background("s1:1", Conn(1), second(11));
-        dialer.has_connected(second(2), Conn(1));
+        dialer.mark_waiting(second(2), Conn(1));
         assert_eq!(dialer.dial_time(second(5), "s1:1"), Duration::from_secs(1));
 
         dialer.started(second(6), "s1:1");

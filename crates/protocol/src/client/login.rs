@@ -1,8 +1,12 @@
-//! The steps before an attach, which is the request that starts a session: logging in, waiting for
-//! approval, and checking a new name.
+//! Logging in, and checking that a new account's name is free.
 //!
-//! The password is kept only until a server has exchanged it for a token or rejected it. If it is
-//! rejected, the client continues with its previous account, if any.
+//! Both happen on a new connection before the *attach*, which is the request that starts a session.
+//! So a client that is asked to log in reconnects. It sends the login request, receives a token in
+//! a [`LoggedIn`] update, and attaches with that token. A new device can also log in by *approval*:
+//! it repeats an [`AwaitApproval`] request until the user has approved it on another device.
+//!
+//! The request, which may contain a password, is kept only until a server has accepted or rejected
+//! it. After a rejection the client continues with its previous token, or ends if it has none.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -34,26 +38,29 @@ const APPROVAL_TIMEOUT: Duration = Duration::from_secs(600);
 /// A login that no server has accepted or rejected yet.
 #[derive(Clone, Debug)]
 pub(super) struct PendingLogin {
+    /// The encoded login request, which is sent on each new connection.
     request: RawRequest,
-    /// The only account that the login may lead to, if it must not switch accounts.
-    account: Option<AccountId>,
-    /// When to ask the current server again.
+    /// The only account that the login may lead to, or `None` if it may switch accounts.
+    required_account: Option<AccountId>,
+    /// When to ask the current server again whether the device has been approved.
     repeat_at: Option<Time>,
-    /// When to stop waiting for approval.
+    /// When to stop waiting for approval. Other kinds of login don't expire.
     expires_at: Option<Time>,
-    /// The addresses of the servers that don't know the request.
+    /// The addresses of the servers that are too old to know the request.
     outdated_servers: BTreeSet<String>,
 }
 
 impl PendingLogin {
+    /// When [`Client::on_login_timeout`] next has something to do.
     pub(super) fn next_deadline(&self) -> Option<Time> {
         self.repeat_at.into_iter().chain(self.expires_at).min()
     }
 }
 
-/// Whether a request is one of the logins that predate second factors and providers.
-const fn is_password_only(number: u16) -> bool {
-    number == Login::NUMBER || number == ResetPassword::NUMBER
+/// Whether a feature is one of the two oldest kinds of login, which support neither second factors
+/// nor single sign-on.
+const fn is_password_only(feature_number: u16) -> bool {
+    feature_number == Login::NUMBER || feature_number == ResetPassword::NUMBER
 }
 
 impl Client {
@@ -71,9 +78,11 @@ impl Client {
     /// Abandons a pending login. The client returns to its previous account, or ends if it has
     /// none.
     pub fn cancel_login(&mut self, now: Time) {
-        if self.login.take().is_none() {
+        if self.login.is_none() {
             return;
         }
+
+        self.login = None;
         if self.token.is_empty() {
             self.on_detach(now);
         } else {
@@ -100,8 +109,8 @@ impl Client {
         self.log_in_with(now, reset)
     }
 
-    /// Makes the client create no account if the configured name is taken, instead of accepting the
-    /// name with a suffix. The client then ends with
+    /// Makes the client check the configured name before it creates an account. A name that is
+    /// taken would normally get a suffix. With this check, the client instead ends with
     /// [`NAME_IN_USE`](crate::features::account::check_name::NAME_IN_USE).
     #[must_use]
     pub fn checking_name(mut self) -> Self {
@@ -128,7 +137,7 @@ impl Client {
     /// # Errors
     /// As [`Self::log_in`].
     pub fn log_in_with<F: Feature>(&mut self, now: Time, feature: &F) -> Result<(), Failure> {
-        if self.outbox.len() > 0 && !self.waits_for_login::<F>() {
+        if self.outbox.len() > 0 && !self.outbox_awaits_login::<F>() {
             let reason = text!(
                 "login-outbox-pending",
                 "your last message has not been replicated yet; try again in a moment"
@@ -151,11 +160,13 @@ impl Client {
         }
     }
 
+    /// Makes `feature` the pending login, and reconnects to send it. With a `required_account`, the
+    /// login fails if it leads to any other account.
     fn start_login<F: Feature>(
         &mut self,
         now: Time,
         feature: &F,
-        account: Option<AccountId>,
+        required_account: Option<AccountId>,
     ) -> Result<(), Failure> {
         match &self.phase {
             Phase::Ended => return Err(Failure::Ended),
@@ -169,14 +180,15 @@ impl Client {
             _ => {}
         }
 
-        // The id stays the same at each server, so that a change is recognised when it is retried.
+        // Some logins change something, such as a password. The `mid` stays the same at each
+        // server, so that a retry is recognised.
         let mid = self.new_mid(now);
         let payload = crate::types::to_bytes(feature);
         let needs_approval = F::NUMBER == AwaitApproval::NUMBER;
         self.login = Some(PendingLogin {
             // `send_login` sets the request ID each time.
             request: RawRequest { request: RequestId(0), mid, number: F::NUMBER, what: payload },
-            account,
+            required_account,
             repeat_at: None,
             expires_at: needs_approval.then(|| now + APPROVAL_TIMEOUT),
             outdated_servers: BTreeSet::new(),
@@ -187,7 +199,8 @@ impl Client {
         Ok(())
     }
 
-    /// Drops the current connection without blaming its server, and returns whether there was one.
+    /// Drops the current connection, and queues its pending work again. Unlike a failover, this
+    /// does not count as a failure of the server. Returns whether there was a connection.
     fn hang_up(&mut self) -> bool {
         let conn = match &self.phase {
             Phase::Attached(session) => {
@@ -204,30 +217,36 @@ impl Client {
         true
     }
 
+    /// Replaces the current connection with a new one. A client without a connection is left to
+    /// dial when its backoff is over.
     fn reconnect(&mut self, now: Time) {
-        if self.hang_up() {
+        let had_connection = self.hang_up();
+        if had_connection {
             self.dial(now);
         }
     }
 
-    /// Whether all pending messages were restored from the journal and may need this login to be
-    /// sent. They are then sent after it, if they belong to that account.
-    fn waits_for_login<F: Feature>(&self) -> bool {
+    /// Whether the outbox holds only messages from the last run, and those may be unsendable
+    /// without a login of kind `F`. Such messages must not block the login. They are sent after it,
+    /// if they belong to its account.
+    fn outbox_awaits_login<F: Feature>(&self) -> bool {
+        // The configuration keeps the journal of the last run until the first attach succeeds.
         let Some(journal) = &self.config.journal else { return false };
+        let are_all_restored = journal.messages().len() == self.outbox.len();
 
-        // A token may be paused until the user logs in at their provider or sets up a second
-        // factor.
-        let may_resume = !is_password_only(F::NUMBER);
-        (self.token.is_empty() || may_resume) && journal.messages().len() == self.outbox.len()
+        // Servers may refuse even a valid token until the user repeats their single sign-on or sets
+        // up a second factor. A login with only a password does neither.
+        let may_unlock_token = !is_password_only(F::NUMBER);
+        are_all_restored && (self.token.is_empty() || may_unlock_token)
     }
 
     /// Sends the pending login, if any, and returns whether it did.
     pub(super) fn send_login(&mut self, conn: Conn) -> bool {
         let Some(login) = &mut self.login else { return false };
         login.repeat_at = None;
-        let login = login.request.clone();
-        let request = self.request_id();
-        self.send(conn, Request::Feature(RawRequest { request, ..login }));
+        let mut raw_request = login.request.clone();
+        raw_request.request = self.request_id();
+        self.send(conn, Request::Feature(raw_request));
         true
     }
 
@@ -247,6 +266,7 @@ impl Client {
 
         let is_repeat_due = login.repeat_at.take_if(|at| *at <= now).is_some();
         if is_repeat_due && let Phase::Attaching { conn, addr, until, .. } = &mut self.phase {
+            // Restart the timeout for the server's answer. A slow dial shows that the link is slow.
             let (dial_time, _) = self.dialled;
             *until = now + self.dialer.attach_timeout(addr).max(dial_time * 2);
             let conn = *conn;
@@ -254,27 +274,36 @@ impl Client {
         }
     }
 
-    /// Handles an update that arrives before the attach.
+    /// Handles an update that arrives before the attach is answered. If the update says that the
+    /// pending login has succeeded, attaches with the new token.
     pub(super) fn on_update_before_attach(&mut self, now: Time, conn: Conn, update: &RawUpdate) {
-        self.refused_for = RefusalDetail::read(update).or(self.refused_for);
+        // The detailed reason for a rejection arrives just before the rejection itself.
+        if let Some(detail) = RefusalDetail::read(update) {
+            self.refused_for = Some(detail);
+        }
+
         let Some(LoggedIn { account, token }) = LoggedIn::read(update) else { return };
         let Some(login) = self.login.take() else { return };
 
-        if login.account.is_some_and(|expected| expected != account) {
+        if login.required_account.is_some_and(|required| required != account) {
             let text = text!("login-other-account", "that login belongs to another account");
             let message = self.texts.note(text);
             self.fail_login(ErrorReason::Conflict, Code::Conflict, message);
+            // Carry on with the previous token.
             return self.attach_now(now, conn);
         }
-        if self.end_if_journal_is_foreign(conn, account) {
+
+        let has_ended = self.end_if_journal_is_foreign(conn, account);
+        if has_ended {
             return;
         }
 
-        if login.account.or(self.account) != Some(account) {
+        let previous_account = login.required_account.or(self.account);
+        if previous_account != Some(account) {
             self.switch_account(account);
         }
         self.token = token;
-        // Use the account's own name.
+        // Ask for no nickname in the attach, so that the account keeps its own.
         self.nick = None;
         self.attach_now(now, conn);
     }
@@ -282,6 +311,7 @@ impl Client {
     /// Discards all state that belonged to the previous account.
     fn switch_account(&mut self, account: AccountId) {
         if self.account.is_some() {
+            // The messages in the journal belong to the new account from now on.
             self.outbox.note_account(account);
             // Requests of the previous account must not be applied to this one.
             for (ticket, _) in self.requests.drain() {
@@ -289,6 +319,7 @@ impl Client {
             }
         }
 
+        // Forget the open rooms, history refetches, restrictions, seen events and nickname.
         self.rooms = Rooms::new(self.config.remembered);
         self.rereads = Refetches::default();
         self.restrictions.clear();
@@ -305,6 +336,8 @@ impl Client {
         let Some(login) = &mut self.login else { return };
         let Phase::Attaching { addr, until, .. } = &mut self.phase else { return };
 
+        // Keep the connection and ask again later. This server knows the request, so the count of
+        // outdated servers starts afresh.
         if reason == ErrorReason::ApprovalPending {
             *until = now + APPROVAL_INTERVAL;
             login.repeat_at = Some(*until);
@@ -313,15 +346,15 @@ impl Client {
         }
 
         match refused.code {
-            // Another server may be able to check it.
+            // Another server may be able to check the login.
             Code::Busy | Code::NotReady | Code::ClockSkew | Code::Storage => {
                 self.fail_over(now, LostWhy::Unable(refused.code, refused.reason));
             }
             // An older server doesn't know the request, and closes the connection. Try the others,
             // and give up when the dialer returns to a server that has already done so.
             Code::Protocol if !is_password_only(login.request.number) => {
-                let was_tried = !login.outdated_servers.insert(addr.clone());
-                if was_tried {
+                let is_first_try = login.outdated_servers.insert(addr.clone());
+                if !is_first_try {
                     let text = text!(
                         "server-outdated-for",
                         "this server is too old for {label}; upgrade it",
@@ -330,10 +363,12 @@ impl Client {
                     let message = self.texts.note(text);
                     self.fail_login(ErrorReason::UnknownRequest, Code::Unknown, message);
                 }
+                // `Leaving` keeps this failover from being reported to the application.
                 self.fail_over(now, LostWhy::Leaving);
             }
             code => {
                 self.fail_login(reason, code, refused.reason);
+                // Carry on with the previous token. Without one, the client has just ended.
                 self.attach_now(now, conn);
             }
         }
@@ -352,7 +387,8 @@ impl Client {
         }
     }
 
-    /// Attaches over a connection that has already carried a request.
+    /// Sends the attach that was waiting for a login or a name check, and restarts its timeout.
+    /// Does nothing if the client has disconnected or ended meanwhile.
     pub(super) fn attach_now(&mut self, now: Time, conn: Conn) {
         let Phase::Attaching { addr, until, .. } = &mut self.phase else { return };
         *until = now + self.dialer.attach_timeout(addr);
