@@ -1,11 +1,19 @@
 //! The outbox: submitted messages that are not replicated yet.
 //!
-//! A message is a *draft* until it can be sent. Only then is its id generated, from the server's
-//! clock. From then on it is *retained* until it is replicated. After a failover all retained messages
-//! are resent in order under the same ids, and a server that knows an id responds with its state.
+//! A submitted message starts as a *draft*, which has no ID. It gets its ID only when it can be
+//! sent, because an ID is generated from the server's clock. From then on the message is *retained*
+//! until it is replicated. After a failover, all retained messages are resent in order under the
+//! same IDs, and a server that already knows an ID just responds with that message's state.
 //!
-//! With a journal, a message is sent only after its text and id are persisted
-//! (`outbox/journaling.rs`). Rejected messages are retried or abandoned (`outbox/retry.rs`).
+//! The client calls [`Outbox::next_step`] in a loop to learn what it can do. Three things limit
+//! sending: the *window* of messages that may be in flight, *pacing* to a maximum rate, and a
+//! *pause* after a temporary rejection.
+//!
+//! The child modules handle the rest:
+//!
+//! - `journaling.rs`: with a journal, a message is sent only once its text and ID are on disk.
+//! - `retry.rs`: a rejected message is retried or abandoned.
+//! - `hold_back.rs`: a message is kept from a server that lacks a ban which the message relies on.
 
 mod retry;
 mod hold_back;
@@ -23,7 +31,7 @@ use crate::wire::session::{Code, Level, Send, Sent, Target};
 use super::io::{Failure, Ticket};
 use super::journal::{JournalRecord, journal_target};
 use super::room_ref::{RoomRef, encode_target};
-use journaling::{JournalQueue, Journaling};
+use journaling::JournalQueue;
 pub(super) use retry::RejectedMessage;
 
 /// The maximum number of sent but unacknowledged messages.
@@ -34,38 +42,43 @@ pub const DRAFTS_MAX: usize = 4096;
 /// a cluster without a majority, the outbox holds the only copy besides the one on a server's disk.
 const RETAINED_MAX: usize = 65_536;
 
-/// The send rate and burst size: a tenth below a server's default limit per session. Messages in
-/// flight overtake one that is rejected as busy, so staying below the limit preserves order.
+/// The paced rate, which is a tenth below a server's default limit per session. Staying below that
+/// limit preserves the order, because later messages would overtake one that is rejected as busy.
 const MESSAGES_PER_SECOND: u32 = 900;
+/// The pacing allowance. Each message uses `1 / MESSAGES_PER_SECOND` seconds of it, and it refills
+/// in real time. So a second's worth of messages can be sent at once.
 const BURST: Duration = Duration::from_secs(1);
 
+/// A message in the outbox, either a draft or a retained one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct OutboxMessage {
-    /// The position in submission order.
+    /// The message's number. Messages are numbered from 1 in the order of their submission.
     nth: u64,
     ticket: Ticket,
     to: Target,
-    /// The room that was open under the name at submission, or the room where a server stored the
-    /// message.
+    /// The ID of the message's room, if it is known. At first this is the room that was open under
+    /// the name in `to`. Once a server has stored the message, it is the room that the server used.
     room: Option<RoomId>,
     text: String,
+    /// What the message has besides its text, such as a file.
     extras: Extras,
     /// The durability level that the application asked for.
-    wanted: Level,
-    /// When the message was submitted.
-    at: Time,
-    /// The highest durability level that a server has reported.
-    reached: Option<Level>,
+    wanted_level: Level,
+    submitted_at: Time,
+    /// The highest durability level that a server has reported. `None` until the first
+    /// acknowledgement.
+    reached_level: Option<Level>,
     /// The message's position in the timeline, once a server has reported it.
     key: Option<Key>,
     /// Whether a server may have accepted it without acknowledging it.
     maybe_accepted: bool,
-    /// Since when servers have reported that its id is in the future.
+    /// When the message was first postponed by [`Outbox::too_early`].
     early_since: Option<Time>,
 }
 
 impl OutboxMessage {
-    fn new(nth: u64, ticket: Ticket, at: Time, wanted: Level) -> Self {
+    /// Creates a message without a recipient or content, for the caller to fill in.
+    fn new(nth: u64, ticket: Ticket, submitted_at: Time, wanted_level: Level) -> Self {
         Self {
             nth,
             ticket,
@@ -73,9 +86,9 @@ impl OutboxMessage {
             room: None,
             text: String::new(),
             extras: Extras::default(),
-            wanted,
-            at,
-            reached: None,
+            wanted_level,
+            submitted_at,
+            reached_level: None,
             key: None,
             maybe_accepted: false,
             early_since: None,
@@ -89,16 +102,16 @@ impl OutboxMessage {
     }
 }
 
-/// The next action of the outbox.
+/// What the client can do next to get messages out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SendStep {
-    /// Give the oldest draft an id.
+    /// Give the oldest draft an ID, with [`Outbox::assign_id`].
     AssignId,
-    /// Send the next message.
+    /// Send the message that [`Outbox::next`] returns.
     Send,
 }
 
-/// A message that reached a durability level.
+/// The report, for the application, that a message has reached a new durability level.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct MessageProgress {
     pub(super) ticket: Ticket,
@@ -106,40 +119,43 @@ pub(super) struct MessageProgress {
     pub(super) room: Option<RoomId>,
     pub(super) key: Option<Key>,
     pub(super) level: Level,
+    /// How many voters are known to have the message on disk.
     pub(super) replicas: u16,
     /// When the message was submitted.
     pub(super) at: Time,
 }
 
+/// The unreplicated messages, and the state of sending them to the current server.
 #[derive(Clone, Debug)]
 pub(super) struct Outbox {
     /// The number of the last submitted message.
     last_nth: u64,
-    /// The messages that have no id yet, oldest first.
+    /// The messages that have no ID yet, oldest first.
     drafts: VecDeque<OutboxMessage>,
-    /// The messages that have an id. Ids sort in submission order.
+    /// The messages that have an ID. IDs sort in submission order.
     retained: BTreeMap<Mid, OutboxMessage>,
     /// The retained messages that must be sent or resent.
     unsent: BTreeSet<Mid>,
     /// The messages that were sent to the current server and await its response.
     in_flight: BTreeMap<RequestId, Mid>,
-    /// Retry times of messages whose id is in the server's future.
+    /// The messages that wait for a retry after [`Self::too_early`], each with its retry time.
     postponed: BTreeMap<Mid, Time>,
     /// The current limit on messages in flight. It is halved when a message is rejected as busy and
     /// grows by one with every response, so that few messages overtake a rejected one.
     window: usize,
     /// Until when nothing is sent, after a temporary rejection.
     paused_until: Option<Time>,
-    /// When pacing allows a full burst again. Each message that is sent moves this later.
+    /// When the pacing allowance, [`BURST`], will be full again. Each message moves this later.
     burst_ready_at: Time,
     /// When pacing allows the next message, if one is waiting for that.
     paced_until: Option<Time>,
-    /// How many retained messages have not reached any level.
+    /// How many retained messages no server has acknowledged yet.
     unanswered: usize,
-    /// Abandoned messages that a lost server may have accepted. They reappear if it comes back.
+    /// The IDs of abandoned messages that a lost server may have accepted. If that server comes
+    /// back, those messages appear in their rooms after all.
     given_up: BTreeMap<Ticket, Mid>,
     /// The records on their way to the journal, and the messages that wait for them.
-    notes: JournalQueue,
+    journal_queue: JournalQueue,
 }
 
 /// Where a message is sent.
@@ -165,19 +181,21 @@ impl Outbox {
             paced_until: None,
             unanswered: 0,
             given_up: BTreeMap::new(),
-            notes: JournalQueue::default(),
+            journal_queue: JournalQueue::default(),
         }
     }
 
+    /// The ticket of the message with this ID, if it is still in the outbox.
     pub(super) fn ticket_of(&self, mid: Mid) -> Option<Ticket> {
         self.retained.get(&mid).map(|message| message.ticket)
     }
 
-    /// What a message has besides its text.
+    /// The extras of the message with this ID. They are empty if it is not in the outbox.
     pub(super) fn extras_of(&self, mid: Mid) -> Extras {
         self.retained.get(&mid).map(|message| message.extras.clone()).unwrap_or_default()
     }
 
+    /// How many messages are not replicated yet, including drafts.
     pub(super) fn len(&self) -> usize {
         self.drafts.len() + self.retained.len()
     }
@@ -197,36 +215,37 @@ impl Outbox {
         self.last_nth
     }
 
-    /// Whether the current server has accepted all messages up to number `upto`, including resent ones. With a `room`,
-    /// only the messages for that room count.
-    pub(super) fn is_flushed(&self, room: Option<RoomRef<'_>>, upto: u64) -> bool {
-        let counts = |message: &OutboxMessage| {
-            message.nth <= upto && room.is_none_or(|room| message.is_for(room))
+    /// Whether the current server has accepted all messages up to number `last_nth`, including
+    /// resent ones. With a `room`, only the messages for that room are considered.
+    pub(super) fn is_flushed(&self, room: Option<RoomRef<'_>>, last_nth: u64) -> bool {
+        let is_relevant = |message: &OutboxMessage| {
+            message.nth <= last_nth && room.is_none_or(|room| message.is_for(room))
         };
-        if self.drafts.iter().any(counts) {
+        if self.drafts.iter().any(is_relevant) {
             return false;
         }
 
-        let mut unaccepted = unjournaled_ids(&self.notes)
+        let unjournaled = self.journal_queue.unpersisted_ids();
+        let mut unaccepted = unjournaled
             .chain(&self.unsent)
             .chain(self.in_flight.values())
             .chain(self.postponed.keys());
-        !unaccepted.any(|mid| self.retained.get(mid).is_some_and(counts))
+        !unaccepted.any(|mid| self.retained.get(mid).is_some_and(is_relevant))
     }
 
-    /// When a waiting message can next be sent.
+    /// The earliest time at which a postponement, a pause or a pacing delay ends.
     pub(super) fn next_deadline(&self) -> Option<Time> {
         self.postponed.values().copied().chain(self.paused_until).chain(self.paced_until).min()
     }
 
-    /// Queues a message, bound to `room` if that is known.
+    /// Adds a message as a draft. Fails if there are too many drafts.
     pub(super) fn submit(
         &mut self,
-        at: Time,
+        now: Time,
         ticket: Ticket,
         destination: Destination,
         text: String,
-        wanted: Level,
+        level: Level,
         extras: Extras,
     ) -> Result<(), Failure> {
         let Destination { to, room } = destination;
@@ -237,11 +256,11 @@ impl Outbox {
 
         self.last_nth += 1;
         let nth = self.last_nth;
-        if self.notes.wanted == Journaling::Yes {
+        if self.journal_queue.is_enabled {
             let to = journal_target(&to, room, &extras);
             let text = text.clone();
-            self.notes.open.push(JournalRecord::Said { nth, to, text, level: wanted });
-            self.notes.waits.submitted.push(ticket);
+            self.journal_queue.next_records.push(JournalRecord::Said { nth, to, text, level });
+            self.journal_queue.next_waiters.new_tickets.push(ticket);
         }
 
         self.drafts.push_back(OutboxMessage {
@@ -249,12 +268,12 @@ impl Outbox {
             room,
             text,
             extras,
-            ..OutboxMessage::new(nth, ticket, at, wanted)
+            ..OutboxMessage::new(nth, ticket, now, level)
         });
         Ok(())
     }
 
-    /// Whether a message has no id yet, so that no server can know it.
+    /// Whether a message has no ID yet, so that no server can know it.
     pub(super) fn is_draft(&self, ticket: Ticket) -> bool {
         self.drafts.iter().any(|draft| draft.ticket == ticket)
     }
@@ -265,13 +284,16 @@ impl Outbox {
             return;
         };
 
-        // The draft is still meant as the same kind of message, even if its new text looks like another kind.
+        // A text can look like a special kind of message, such as a poll. `extras.kind` says how it
+        // is meant, and is `None` if the text alone decides. Rewriting must not turn the draft into
+        // another special kind, so compute `extras.kind` again for the new text.
         let intended_kind = draft.extras.kind.unwrap_or_else(|| Kind::of_form(&draft.text));
         draft.extras.kind = intended_kind.mark_for(&text);
         draft.text.clone_from(&text);
 
         let to = journal_target(&draft.to, draft.room, &draft.extras);
-        self.notes.add(|| JournalRecord::Said { nth: draft.nth, to, text, level: draft.wanted });
+        let level = draft.wanted_level;
+        self.journal_queue.add(|| JournalRecord::Said { nth: draft.nth, to, text, level });
     }
 
     /// Removes a draft.
@@ -280,7 +302,7 @@ impl Outbox {
             return;
         };
         if let Some(draft) = self.drafts.remove(index) {
-            self.notes.add(|| JournalRecord::Done { nth: draft.nth });
+            self.journal_queue.add(|| JournalRecord::Done { nth: draft.nth });
         }
     }
 
@@ -288,13 +310,16 @@ impl Outbox {
     pub(super) fn next_step(&mut self, now: Time) -> Option<SendStep> {
         self.expire_delays(now);
 
-        // Each message uses up a share of `BURST`. Pacing starts when all of it is used.
+        // The time until the allowance is full again is also how much of it is used. If that is
+        // more than `BURST`, the next message waits until the excess has been refilled.
         let has_waiting = !self.unsent.is_empty() || !self.drafts.is_empty();
         let burst_used = self.burst_ready_at.since(now);
         let must_pace = has_waiting && burst_used > BURST;
         self.paced_until = must_pace.then(|| now + (burst_used - BURST));
 
-        let is_window_full = self.in_flight.len() + self.awaiting_flush() >= self.window;
+        // Messages that only wait for the journal are about to be sent, so they count as in flight.
+        let window_used = self.in_flight.len() + self.journal_queue.unpersisted_id_count();
+        let is_window_full = window_used >= self.window;
         if !has_waiting || must_pace || self.is_paused() || is_window_full {
             return None;
         }
@@ -319,25 +344,24 @@ impl Outbox {
         }
     }
 
-    /// Assigns `mid` to the oldest draft. With a journal, the message can only be sent once that id is persisted.
+    /// Assigns `mid` to the oldest draft. With a journal, the message can only be sent once that ID
+    /// is persisted.
     pub(super) fn assign_id(&mut self, mid: Mid) {
         let Some(draft) = self.drafts.pop_front() else { return };
         let nth = draft.nth;
         self.retained.insert(mid, draft);
         self.unanswered += 1;
 
-        match self.notes.wanted {
-            Journaling::Yes => {
-                self.notes.open.push(JournalRecord::Named { nth, mid });
-                self.notes.waits.named.push(mid);
-            }
-            Journaling::No => {
-                self.unsent.insert(mid);
-            }
+        if self.journal_queue.is_enabled {
+            self.journal_queue.next_records.push(JournalRecord::Named { nth, mid });
+            self.journal_queue.next_waiters.new_ids.push(mid);
+        } else {
+            self.unsent.insert(mid);
         }
     }
 
-    /// Takes the next unsent message in order, as a request for a server of version `minor`.
+    /// Marks the oldest unsent message as in flight, and returns the request that sends it. `minor`
+    /// is the server's protocol version.
     pub(super) fn next(&mut self, now: Time, request: RequestId, minor: u16) -> Option<Send> {
         let mid = self.unsent.pop_first()?;
         let message = self.retained.get(&mid)?;
@@ -349,16 +373,16 @@ impl Outbox {
             to: encode_target(&message.to, message.room, minor),
             mid,
             text: message.text.clone(),
-            level: message.wanted,
+            level: message.wanted_level,
         })
     }
 
-    /// Removes a message permanently.
+    /// Removes a retained message permanently. The caller must keep the `unanswered` count right.
     fn remove(&mut self, mid: Mid) -> Option<OutboxMessage> {
         self.unsent.remove(&mid);
         self.postponed.remove(&mid);
         let message = self.retained.remove(&mid)?;
-        self.notes.add(|| JournalRecord::Done { nth: message.nth });
+        self.journal_queue.add(|| JournalRecord::Done { nth: message.nth });
         Some(message)
     }
 
@@ -367,48 +391,53 @@ impl Outbox {
         self.in_flight.contains_key(&request)
     }
 
-    /// Handles the server's response with a message's state. Returns the progress to report, if there is any.
+    /// Handles the server's acknowledgement of a message. Returns the progress to report, or `None`
+    /// if the application has nothing new to learn.
     pub(super) fn sent(&mut self, sent: &Sent) -> Option<MessageProgress> {
         let mid = self.in_flight.remove(&sent.request)?;
         self.window = (self.window + 1).min(WINDOW_MAX);
 
         let message = self.retained.get_mut(&mid)?;
-        let is_newly_bound = message.room != Some(sent.room) && message.to.room_name().is_some();
+        let has_new_room_id = message.room != Some(sent.room) && message.to.room_name().is_some();
         message.room = Some(sent.room);
         message.key = Some(sent.key);
 
-        // After a restart, the client must resend the message to this room, even if the name leads to another room at
-        // its next server. Both records are written at once, and replace the earlier ones.
-        if is_newly_bound && sent.level < Level::Replicated {
-            let OutboxMessage { nth, wanted: level, .. } = *message;
+        // After a restart, the client must resend the message to this room, even if the name leads
+        // to another room at its next server. So record the message again, with the room's ID. A
+        // new `Said` record clears the message's ID, so `Named` follows in the same batch.
+        if has_new_room_id && sent.level < Level::Replicated {
+            let OutboxMessage { nth, wanted_level: level, .. } = *message;
             let to = journal_target(&message.to, message.room, &message.extras);
-            self.notes.add(|| JournalRecord::Said { nth, to, text: message.text.clone(), level });
-            self.notes.add(|| JournalRecord::Named { nth, mid });
+            let queue = &mut self.journal_queue;
+            queue.add(|| JournalRecord::Said { nth, to, text: message.text.clone(), level });
+            queue.add(|| JournalRecord::Named { nth, mid });
         }
         self.reached(mid, sent.level, sent.replicas)
     }
 
+    /// Removes a message that the server reports as replicated, and returns the progress to report.
     pub(super) fn replicated(&mut self, mid: Mid, replicas: u16) -> Option<MessageProgress> {
         self.reached(mid, Level::Replicated, replicas)
     }
 
-    /// Records a durability level. Each is reported once, and the last one removes the message.
+    /// Records that a message has reached `level`, and removes it if it is replicated. Returns the
+    /// progress to report, or `None` if the message is unknown or had reached that level before.
     fn reached(&mut self, mid: Mid, level: Level, replicas: u16) -> Option<MessageProgress> {
         let message = self.retained.get_mut(&mid)?;
-        if message.reached.is_some_and(|reached| reached >= level) {
+        if message.reached_level.is_some_and(|reached| reached >= level) {
             return None;
         }
 
-        if message.reached.is_none() {
+        if message.reached_level.is_none() {
             self.unanswered -= 1;
         }
-        message.reached = Some(level);
+        message.reached_level = Some(level);
 
-        let OutboxMessage { ticket, room, key, at, .. } = *message;
+        let OutboxMessage { ticket, room, key, submitted_at, .. } = *message;
         if level == Level::Replicated {
             self.remove(mid);
         }
-        Some(MessageProgress { ticket, mid, room, key, level, replicas, at })
+        Some(MessageProgress { ticket, mid, room, key, level, replicas, at: submitted_at })
     }
 
     /// Handles a lost connection by queueing all unreplicated messages again.
@@ -417,14 +446,14 @@ impl Outbox {
         self.postponed.clear();
         self.paused_until = None;
 
-        // Everything is sent again, except for the messages whose ids are not in the journal yet.
+        // Everything is sent again, except for the messages whose IDs are not in the journal yet.
         self.unsent = self.retained.keys().copied().collect();
-        for mid in unjournaled_ids(&self.notes) {
+        for mid in self.journal_queue.unpersisted_ids() {
             self.unsent.remove(mid);
         }
 
-        // The next server has its own rate limit. Keep the window at 1 if no server accepts writes:
-        // see `hold`.
+        // The next server has its own rate limit, so pacing and the window start afresh. But a
+        // window of 1 is kept: `hold` sets it while no server accepts writes, to keep the order.
         self.burst_ready_at = Time::default();
         if self.window > 1 {
             self.window = WINDOW_MAX;
@@ -440,37 +469,32 @@ impl Outbox {
         }
     }
 
-    /// Resolves a message's nick to an account, so that a retry does not go to the nick's next
-    /// holder.
+    /// Readdresses a direct message from a nickname to the account that the server found for it. A
+    /// retry then can't reach someone who has taken the nickname since.
     pub(super) fn resolve(&mut self, mid: Mid, account: AccountId) {
         if let Some(message) = self.retained.get_mut(&mid)
             && matches!(message.to, Target::Nick(_))
         {
             message.to = Target::Account(account);
             let nth = message.nth;
-            self.notes.add(|| JournalRecord::Meant { nth, account });
+            self.journal_queue.add(|| JournalRecord::Meant { nth, account });
         }
     }
 
-    /// Empties the outbox. Returns the ticket of each unacknowledged message, and whether a server may have accepted it.
+    /// Empties the outbox, but leaves the messages in the journal for the next client. Returns the
+    /// ticket of each unacknowledged message, and whether a server may have accepted that message.
     pub(super) fn drain(&mut self) -> Vec<(Ticket, bool)> {
         self.forget_in_flight();
 
         let retained = std::mem::take(&mut self.retained).into_values();
         let drafts = std::mem::take(&mut self.drafts);
-        let unanswered = retained.filter(|message| message.reached.is_none()).chain(drafts);
+        let unanswered = retained.filter(|message| message.reached_level.is_none()).chain(drafts);
         let tickets = unanswered.map(|message| (message.ticket, message.maybe_accepted)).collect();
 
-        let notes = std::mem::take(&mut self.notes);
-        *self = Self { notes, ..Self::new() };
+        let journal_queue = std::mem::take(&mut self.journal_queue);
+        *self = Self { journal_queue, ..Self::new() };
         tickets
     }
-}
-
-/// The messages that can't be sent yet, because their ids have not been persisted in the journal.
-fn unjournaled_ids(notes: &JournalQueue) -> impl Iterator<Item = &Mid> {
-    let batches = notes.flushing.values().chain([&notes.waits]);
-    batches.flat_map(|waits| &waits.named)
 }
 
 #[cfg(test)]

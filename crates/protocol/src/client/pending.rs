@@ -1,12 +1,18 @@
-//! Pending requests, tracked across failovers.
+//! The requests that have not been answered yet, tracked across failovers. Messages are not among
+//! them: those are in the outbox.
 //!
-//! An unanswered request is repeated at the next server until its deadline. This is safe: reads are
-//! idempotent, and every change carries an id by which a server recognizes that it was applied.
-//! Servers of the first release do not support these ids, so there a repeated topic change
-//! overwrites later ones. Some later releases lack ids for joining and leaving.
+//! Most requests come from the application, and have a ticket and a deadline. *Internal* requests
+//! are the client's own, such as reopening a room after a failover, and have neither. On the wire,
+//! a request is either a feature request or a *legacy* one, which is a [`ClientRequest`] from the
+//! first release. A parameter `minor` is the server's protocol version.
 //!
-//! Requests are sent before messages, except that leaving a room waits for the messages submitted
-//! to it earlier, and a request about a message waits for all earlier messages.
+//! The application's unanswered requests are repeated at the next server. This is safe: reads are
+//! idempotent, and every change carries an ID by which a server recognises that it was applied.
+//! Old servers are the exception. The first release does not support these IDs, so there a repeated
+//! topic change overwrites later ones. Some later releases lack IDs for joining and leaving.
+//!
+//! Requests are normally sent before messages. But leaving a room waits for the messages that were
+//! submitted to it earlier, and a request about a message waits for all earlier messages.
 
 use std::collections::BTreeMap;
 
@@ -21,16 +27,20 @@ use crate::wire::session::{CloseMode, Code, FEATURES_SINCE, Request};
 /// The maximum number of pending requests. Further requests are rejected as busy.
 const PENDING_MAX: usize = 1024;
 
+/// How far a request has got with the current server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum RequestStage {
-    /// Waiting for earlier messages to be sent.
+    /// Waiting for the server to accept earlier messages.
     AfterMessages,
+    /// Ready to be sent.
     Unsent,
+    /// Sent, and waiting for the response.
     InFlight,
-    /// Postponed, and to be sent again at this time.
-    Later(Time),
+    /// Rejected for now, and to be sent again at this time.
+    RetryAt(Time),
 }
 
+/// A request that has not been answered yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct PendingRequest {
     /// `None` for the client's internal requests.
@@ -38,48 +48,57 @@ struct PendingRequest {
     outgoing: OutgoingRequest,
     /// The room that the request refers to, if it was open under the name in the request.
     room: Option<RoomId>,
-    /// Internal requests have no deadline: a room that is open for the application must be opened
-    /// on the server, however long that takes.
+    /// When the request times out. Internal requests never do: a room that is open for the
+    /// application must be opened on the server, however long that takes.
     deadline: Option<Time>,
     stage: RequestStage,
-    /// The number of the last message to its room that must be sent first.
-    behind: Option<u64>,
-    /// Whether it was ever sent.
+    /// The outbox's number of the last message that the server must accept before this request is
+    /// sent, or `None` if the request waits for no message.
+    after_message: Option<u64>,
+    /// Whether any server may have seen the request. If so, its change ID must stay as it is.
     was_sent: bool,
     /// Whether a server may have applied it without responding.
     maybe_applied: bool,
-    /// The parts of the response received so far.
+    /// The parts of a long response that have arrived so far, merged into one.
     parts: Option<Answer>,
 }
 
 impl PendingRequest {
     /// The stage of a request that was not sent to this server yet.
     const fn first_stage(&self) -> RequestStage {
-        if self.behind.is_some() { RequestStage::AfterMessages } else { RequestStage::Unsent }
+        if self.after_message.is_some() {
+            RequestStage::AfterMessages
+        } else {
+            RequestStage::Unsent
+        }
     }
 
+    /// Pairs the room `name` in this request with the room's ID, if that is known.
     const fn room_ref<'a>(&self, name: &'a str) -> RoomRef<'a> {
         RoomRef { name, room: self.room }
     }
 
     const fn retry_at(&self) -> Option<Time> {
         match self.stage {
-            RequestStage::Later(at) => Some(at),
+            RequestStage::RetryAt(at) => Some(at),
             RequestStage::AfterMessages | RequestStage::Unsent | RequestStage::InFlight => None,
         }
     }
 }
 
-/// The pending requests, oldest first.
+/// All requests that have not been answered yet.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PendingRequests {
-    open: BTreeMap<RequestId, PendingRequest>,
-    /// How many are not [`RequestStage::InFlight`]. Usually none, which avoids a scan.
+    /// The requests. IDs increase, so the oldest comes first.
+    by_id: BTreeMap<RequestId, PendingRequest>,
+    /// How many requests are not [`RequestStage::InFlight`]. Usually none are waiting, and the
+    /// methods that look for them then skip their scan.
     waiting: usize,
 }
 
 impl PendingRequests {
-    /// Queues a request, bound to a room if that is known.
+    /// Queues a request of the application. `room` is the ID of the room that the request names, if
+    /// the client knows it. Fails if too many requests are pending.
     pub(super) fn submit(
         &mut self,
         request: RequestId,
@@ -88,7 +107,7 @@ impl PendingRequests {
         room: Option<RoomId>,
         deadline: Time,
     ) -> Result<(), Failure> {
-        if self.open.len() >= PENDING_MAX {
+        if self.by_id.len() >= PENDING_MAX {
             let reason = "too many pending requests".into();
             return Err(Failure::Refused(Code::Busy, reason));
         }
@@ -106,6 +125,7 @@ impl PendingRequests {
         self.insert(request, None, OutgoingRequest::Query(legacy_request), Some(room), None);
     }
 
+    /// Queues any request, without checking [`PENDING_MAX`].
     pub(super) fn insert(
         &mut self,
         request: RequestId,
@@ -121,64 +141,73 @@ impl PendingRequests {
             room,
             deadline,
             stage: RequestStage::Unsent,
-            behind: None,
+            after_message: None,
             was_sent: false,
             maybe_applied: false,
             parts: None,
         };
-        self.open.insert(request, pending);
+        self.by_id.insert(request, pending);
     }
 
-    /// Sets the timestamp of changes that were never sent, once a server has reported the time.
-    /// With an earlier timestamp a change would look like a retry, which does not override later
-    /// changes by others. Without one, it could not be looked up on disk.
+    /// Puts the server's time into the ID of each change that was never sent.
+    ///
+    /// A change that was made while the client had no server has an old time in its ID, or none.
+    /// With an old time it would look like a retry, which does not override later changes by
+    /// others. Without a time, a server could not look it up on disk.
     pub(super) fn set_timestamps(&mut self, clock_ms: u64) {
-        for pending in self.open.values_mut().filter(|pending| !pending.was_sent) {
+        for pending in self.by_id.values_mut().filter(|pending| !pending.was_sent) {
             pending.outgoing.set_timestamp(clock_ms);
         }
     }
 
     /// Exempts a request from [`Self::set_timestamps`], because an earlier client may have sent it.
     pub(super) fn keep_id(&mut self, request: RequestId) {
-        if let Some(pending) = self.open.get_mut(&request) {
+        if let Some(pending) = self.by_id.get_mut(&request) {
             pending.was_sent = true;
         }
     }
 
-    /// If the request leaves a room, makes it wait for that room's messages up to number
-    /// `last_submitted`. A rejoin made meanwhile is ordered after the leave. A feature request
-    /// waits for all rooms.
+    /// Makes a new request wait for earlier messages, if it must not overtake them.
+    /// `last_submitted` is the outbox's number of the newest message.
+    ///
+    /// - A feature request waits for all messages. Only call this for one that may refer to them.
+    /// - Leaving a room waits for the messages to that room.
+    /// - Opening a room waits for the same messages as a pending leave of it, and so follows that.
     pub(super) fn order_after_messages(&mut self, request: RequestId, last_submitted: u64) {
-        let Some(pending) = self.open.get(&request) else { return };
-        let behind = match pending.outgoing.as_legacy() {
+        let Some(pending) = self.by_id.get(&request) else { return };
+        let after_message = match pending.outgoing.as_legacy() {
+            // `None` is a feature request.
             None | Some(ClientRequest::Close { mode: CloseMode::Leave, .. }) => {
                 Some(last_submitted)
             }
             Some(ClientRequest::Open { room, .. }) => {
-                self.pending_leave_barrier(pending.room_ref(room))
+                self.message_awaited_by_leave(pending.room_ref(room))
             }
             _ => None,
         };
 
-        if let Some(pending) = self.open.get_mut(&request) {
-            pending.behind = behind;
+        if let Some(pending) = self.by_id.get_mut(&request) {
+            pending.after_message = after_message;
             pending.stage = pending.first_stage();
         }
     }
 
-    /// The last message that a pending leave of `room` waits for.
-    fn pending_leave_barrier(&self, room: RoomRef<'_>) -> Option<u64> {
-        self.open.values().rev().find_map(|pending| match pending.outgoing.as_legacy()? {
-            ClientRequest::Close { room: left, .. }
-                if pending.room_ref(left).is_same_room(room) =>
+    /// The number of the last message that a pending leave of `room` waits for, if there is one.
+    fn message_awaited_by_leave(&self, room: RoomRef<'_>) -> Option<u64> {
+        self.by_id.values().rev().find_map(|pending| match pending.outgoing.as_legacy()? {
+            ClientRequest::Close { room: name, .. }
+                if pending.room_ref(name).is_same_room(room) =>
             {
-                pending.behind
+                pending.after_message
             }
             _ => None,
         })
     }
 
-    /// Releases the requests whose preceding messages the server has accepted.
+    /// Marks the requests that no longer have to wait for messages as ready to be sent.
+    ///
+    /// `is_flushed(room, nth)` says whether the server has accepted all messages up to number
+    /// `nth`. It considers only the messages to `room`, or all if that is `None`.
     pub(super) fn release_flushed(
         &mut self,
         is_flushed: impl Fn(Option<RoomRef<'_>>, u64) -> bool,
@@ -187,7 +216,7 @@ impl PendingRequests {
             return;
         }
 
-        for pending in self.open.values_mut() {
+        for pending in self.by_id.values_mut() {
             if pending.stage != RequestStage::AfterMessages {
                 continue;
             }
@@ -198,21 +227,22 @@ impl PendingRequests {
                 }
                 _ => None,
             };
-            if pending.behind.is_some_and(|behind| is_flushed(room, behind)) {
+            if pending.after_message.is_some_and(|nth| is_flushed(room, nth)) {
                 pending.stage = RequestStage::Unsent;
             }
         }
     }
 
-    /// Removes the unsent requests that a server of version `minor` does not support. Returns each
-    /// ticket and whether an earlier server may have applied the request.
+    /// Removes the unsent feature requests if the server is too old for features. For each that
+    /// came from the application, returns its ticket and whether an earlier server may have applied
+    /// it.
     pub(super) fn take_unsupported(&mut self, minor: u16) -> Vec<(Ticket, bool)> {
         if minor >= FEATURES_SINCE || self.waiting == 0 {
             return Vec::new();
         }
 
         let mut unsupported = Vec::new();
-        for (request, pending) in &self.open {
+        for (request, pending) in &self.by_id {
             let is_feature = matches!(pending.outgoing, OutgoingRequest::Feature { .. });
             if is_feature && pending.stage != RequestStage::InFlight {
                 unsupported.push(*request);
@@ -223,8 +253,8 @@ impl PendingRequests {
         removed.filter_map(|pending| Some((pending.ticket?, pending.maybe_applied))).collect()
     }
 
-    /// Returns the requests that can be sent now to a server of version `minor`, oldest first, and
-    /// marks them as in flight.
+    /// Returns the requests that can be sent now, oldest first, and marks them as in flight. Those
+    /// for which `is_allowed` returns `false` stay queued.
     pub(super) fn due(
         &mut self,
         now: Time,
@@ -236,16 +266,17 @@ impl PendingRequests {
             return due;
         }
 
-        for (request, pending) in &mut self.open {
-            let ready = match pending.stage {
+        for (request, pending) in &mut self.by_id {
+            let is_ready = match pending.stage {
                 RequestStage::Unsent => true,
-                RequestStage::Later(at) => at <= now,
+                RequestStage::RetryAt(at) => at <= now,
                 RequestStage::AfterMessages | RequestStage::InFlight => false,
             };
-            if !ready {
+            if !is_ready {
                 continue;
             }
             if !is_allowed(*request) {
+                // Drop a retry time that has passed, or `retry_at` would keep waking the client.
                 pending.stage = RequestStage::Unsent;
                 continue;
             }
@@ -258,10 +289,10 @@ impl PendingRequests {
         due
     }
 
-    /// The pending requests of one feature.
+    /// The pending requests of the feature `F`, decoded.
     pub(super) fn of_feature<F: Feature>(&self) -> Vec<(RequestId, F)> {
         let mut found = Vec::new();
-        for (request, pending) in &self.open {
+        for (request, pending) in &self.by_id {
             if let OutgoingRequest::Feature { number, payload, .. } = &pending.outgoing
                 && *number == F::NUMBER
                 && let Ok(feature) = postcard::from_bytes::<F>(payload)
@@ -272,10 +303,11 @@ impl PendingRequests {
         found
     }
 
-    /// The pending changes of a topic, each with its room's name and, if that was open, its ID.
+    /// The pending requests that set a topic, each with its room's name and, if known, the room's
+    /// ID.
     pub(super) fn topic_changes(&self) -> Vec<(RequestId, String, Option<RoomId>)> {
         let mut changes = Vec::new();
-        for (request, pending) in &self.open {
+        for (request, pending) in &self.by_id {
             if let Some(ClientRequest::Topic { room, text: Some(_) }) = pending.outgoing.as_legacy()
             {
                 changes.push((*request, room.clone(), pending.room));
@@ -286,7 +318,7 @@ impl PendingRequests {
 
     /// The application's pending change with this ID.
     pub(super) fn change(&self, id: Mid) -> Option<&OutgoingRequest> {
-        let from_application = self.open.values().filter(|pending| pending.ticket.is_some());
+        let from_application = self.by_id.values().filter(|pending| pending.ticket.is_some());
         from_application.map(|pending| &pending.outgoing).find(|request| match request {
             OutgoingRequest::Change(_, mid) | OutgoingRequest::Feature { mid, .. } => *mid == id,
             OutgoingRequest::Query(_) => false,
@@ -295,41 +327,43 @@ impl PendingRequests {
 
     /// Whether no request is pending.
     pub(super) fn is_empty(&self) -> bool {
-        self.open.is_empty()
+        self.by_id.is_empty()
     }
 
+    /// The earliest time at which a request times out.
     pub(super) fn deadline(&self) -> Option<Time> {
-        self.open.values().filter_map(|pending| pending.deadline).min()
+        self.by_id.values().filter_map(|pending| pending.deadline).min()
     }
 
     /// Moves every deadline that is earlier than `until` to that time.
     pub(super) fn extend_deadlines(&mut self, until: Time) {
-        for pending in self.open.values_mut() {
+        for pending in self.by_id.values_mut() {
             if let Some(deadline) = &mut pending.deadline {
                 *deadline = until.max(*deadline);
             }
         }
     }
 
+    /// The earliest time at which a postponed request is to be sent again.
     pub(super) fn retry_at(&self) -> Option<Time> {
         if self.waiting == 0 {
             return None;
         }
-        self.open.values().filter_map(PendingRequest::retry_at).min()
+        self.by_id.values().filter_map(PendingRequest::retry_at).min()
     }
 
     /// Stores a non-final part of a response.
     pub(super) fn part(&mut self, request: RequestId, part: Answer) {
-        let Some(pending) = self.open.get_mut(&request) else { return };
+        let Some(pending) = self.by_id.get_mut(&request) else { return };
         match &mut pending.parts {
             Some(parts) => parts.extend(part),
             None => pending.parts = Some(part),
         }
     }
 
-    /// Combines the final part with the earlier ones.
+    /// Returns the whole response: the stored parts, which are removed, followed by the `last` one.
     pub(super) fn whole(&mut self, request: RequestId, last: Answer) -> Answer {
-        match self.open.get_mut(&request).and_then(|pending| pending.parts.take()) {
+        match self.by_id.get_mut(&request).and_then(|pending| pending.parts.take()) {
             Some(mut whole) => {
                 whole.extend(last);
                 whole
@@ -340,21 +374,23 @@ impl PendingRequests {
 
     /// Whether an earlier server may have applied the request without responding.
     pub(super) fn may_be_applied(&self, request: RequestId) -> bool {
-        self.open.get(&request).is_some_and(|pending| pending.maybe_applied)
+        self.by_id.get(&request).is_some_and(|pending| pending.maybe_applied)
     }
 
     /// The room that a request refers to, if it was open at the time.
     pub(super) fn room_of(&self, request: RequestId) -> Option<RoomId> {
-        self.open.get(&request)?.room
+        self.by_id.get(&request)?.room
     }
 
-    /// Removes an answered request and returns it with its ticket, unless it is internal.
+    /// Removes an answered request, and returns it with its ticket. An internal request is removed
+    /// too, but the result is then `None`.
     pub(super) fn answered(&mut self, request: RequestId) -> Option<(Ticket, OutgoingRequest)> {
         let pending = self.remove(request)?;
         Some((pending.ticket?, pending.outgoing))
     }
 
-    /// Whether a pending request closes the room.
+    /// Whether a pending request closes `room`. For a request that has only a room's name, `id_of`
+    /// finds the ID.
     pub(super) fn closes(&self, room: RoomId, id_of: impl Fn(&str) -> RoomId) -> bool {
         let closes = |pending: &PendingRequest| match pending.outgoing.as_legacy() {
             Some(ClientRequest::Close { room: name, .. }) => {
@@ -362,10 +398,10 @@ impl PendingRequests {
             }
             _ => false,
         };
-        self.open.values().any(closes)
+        self.by_id.values().any(closes)
     }
 
-    /// Whether a pending request opens the room.
+    /// Whether a pending request opens `room`. `id_of` is as in [`Self::closes`].
     pub(super) fn opens(&self, room: RoomId, id_of: impl Fn(&str) -> RoomId) -> bool {
         let opens = |pending: &PendingRequest| match pending.outgoing.as_legacy() {
             Some(ClientRequest::Open { room: name, .. }) => {
@@ -373,62 +409,64 @@ impl PendingRequests {
             }
             _ => false,
         };
-        self.open.values().any(opens)
+        self.by_id.values().any(opens)
     }
 
-    /// Like [`Self::answered`], but includes internal requests.
+    /// Like [`Self::answered`], but also returns an internal request, which has no ticket.
     pub(super) fn take(&mut self, request: RequestId) -> Option<(Option<Ticket>, OutgoingRequest)> {
         self.remove(request).map(|pending| (pending.ticket, pending.outgoing))
     }
 
     fn remove(&mut self, request: RequestId) -> Option<PendingRequest> {
-        let pending = self.open.remove(&request)?;
+        let pending = self.by_id.remove(&request)?;
         if pending.stage != RequestStage::InFlight {
             self.waiting -= 1;
         }
         Some(pending)
     }
 
-    /// Postpones a request until `again`.
-    pub(super) fn busy(&mut self, request: RequestId, again: Time) {
-        if let Some(pending) = self.open.get_mut(&request) {
+    /// Postpones a request until `retry_at`, after a temporary rejection.
+    pub(super) fn busy(&mut self, request: RequestId, retry_at: Time) {
+        if let Some(pending) = self.by_id.get_mut(&request) {
             if pending.stage == RequestStage::InFlight {
                 self.waiting += 1;
             }
-            pending.stage = RequestStage::Later(again);
+            pending.stage = RequestStage::RetryAt(retry_at);
         }
     }
 
     /// Requeues all requests after a lost connection. Internal ones are dropped, because the next
     /// server reports which rooms it has open.
     pub(super) fn lost(&mut self) {
-        self.open.retain(|_, pending| pending.ticket.is_some());
-        for pending in self.open.values_mut() {
+        self.by_id.retain(|_, pending| pending.ticket.is_some());
+        for pending in self.by_id.values_mut() {
             pending.maybe_applied |=
                 pending.stage == RequestStage::InFlight && pending.outgoing.is_mutation();
             pending.stage = pending.first_stage();
             pending.parts = None;
         }
-        self.waiting = self.open.len();
+        self.waiting = self.by_id.len();
     }
 
-    /// Removes the requests that have timed out.
+    /// Removes the requests that have timed out, and returns their tickets.
     pub(super) fn expire(&mut self, now: Time) -> Vec<Ticket> {
-        let late: Vec<_> = self
-            .open
+        let expired: Vec<_> = self
+            .by_id
             .iter()
             .filter(|(_, pending)| pending.deadline.is_some_and(|deadline| deadline <= now))
             .map(|(request, _)| *request)
             .collect();
-        late.into_iter().filter_map(|request| self.remove(request)?.ticket).collect()
+        expired.into_iter().filter_map(|request| self.remove(request)?.ticket).collect()
     }
 
     /// Removes all requests. Returns each ticket and whether a server may have applied the request.
     pub(super) fn drain(&mut self) -> Vec<(Ticket, bool)> {
+        // As after a lost connection, the changes that are in flight may have been applied.
         self.lost();
         self.waiting = 0;
-        let open = std::mem::take(&mut self.open).into_values();
-        open.filter_map(|pending| Some((pending.ticket?, pending.maybe_applied))).collect()
+
+        let removed = std::mem::take(&mut self.by_id).into_values();
+        removed.filter_map(|pending| Some((pending.ticket?, pending.maybe_applied))).collect()
     }
 }
 
@@ -452,9 +490,10 @@ mod tests {
         requests.iter().map(id).collect()
     }
 
-    fn pending_requests(n: u64) -> PendingRequests {
+    /// Queues `count` requests. The nth has `n` as its ID and ticket, and times out at `n` seconds.
+    fn pending_requests(count: u64) -> PendingRequests {
         let mut requests = PendingRequests::default();
-        for n in 1..=n {
+        for n in 1..=count {
             let outgoing = OutgoingRequest::Query(ClientRequest::Rooms);
             requests.submit(RequestId(n), Ticket(n), outgoing, None, at(1000 * n)).unwrap();
         }
@@ -488,7 +527,7 @@ mod tests {
     fn unanswered_request_times_out() {
         let mut requests = pending_requests(2);
         requests.submit_internal(RequestId(3), ClientRequest::Rooms, RoomId::new(1));
-        assert_eq!(requests.deadline(), Some(at(1000)), "the client's own has none");
+        assert_eq!(requests.deadline(), Some(at(1000)), "an internal request has no deadline");
         assert_eq!(requests.expire(at(999)), []);
         assert_eq!(requests.expire(at(1000)), [Ticket(1)]);
         assert_eq!(
@@ -501,14 +540,14 @@ mod tests {
     #[test]
     fn pending_requests_are_bounded() {
         let mut requests = pending_requests(PENDING_MAX as u64);
-        let more = requests.submit(
+        let one_too_many = requests.submit(
             RequestId(0),
             Ticket(0),
             OutgoingRequest::Query(ClientRequest::Rooms),
             None,
             at(0),
         );
-        assert!(matches!(more, Err(Failure::Refused(Code::Busy, _))));
+        assert!(matches!(one_too_many, Err(Failure::Refused(Code::Busy, _))));
     }
 
     #[test]
@@ -549,10 +588,10 @@ mod tests {
             requests.due(at(0), minor, |_| true)
         };
         let topic = Topic { request: RequestId(1), room, text };
-        let named = topic.with_mid(RequestId(1), mid);
-        assert_eq!(sent(FEATURES_SINCE), std::slice::from_ref(&named));
+        let topic_with_id = topic.with_mid(RequestId(1), mid);
+        assert_eq!(sent(FEATURES_SINCE), std::slice::from_ref(&topic_with_id));
         assert_eq!(sent(0), [Request::from(topic)]);
-        assert_eq!(sent(FEATURES_SINCE), [named]);
+        assert_eq!(sent(FEATURES_SINCE), [topic_with_id]);
     }
 
     #[test]
@@ -560,11 +599,11 @@ mod tests {
         let request = RequestId(1);
         let room = || "lobby".to_owned();
         let mid = Mid::new(5);
-        let joins = ClientRequest::Open { room: room(), last: 0, mode: Mode::Join };
-        let leaves = ClientRequest::Close { room: room(), mode: CloseMode::Leave };
-        assert!(joins.has_change_id() && leaves.has_change_id());
+        let join = ClientRequest::Open { room: room(), last: 0, mode: Mode::Join };
+        let leave = ClientRequest::Close { room: room(), mode: CloseMode::Leave };
+        assert!(join.has_change_id() && leave.has_change_id());
         let sent = |minor| {
-            let requests = [joins.clone(), leaves.clone()];
+            let requests = [join.clone(), leave.clone()];
             requests.map(|legacy_request| {
                 OutgoingRequest::Change(legacy_request, mid).request(request, None, minor)
             })

@@ -1,7 +1,12 @@
 //! The outbox's part in holding messages back after a failover.
 //!
 //! A message may rely on a restriction, such as a ban, that the new server does not have yet. Sent
-//! there, it could reach the banned user. `restrictions.rs` decides which messages are affected.
+//! there, it could reach the banned user. `restrictions.rs` decides which messages are affected,
+//! and uses these methods to find them. It fails those that no server has acknowledged. Those that
+//! an earlier server has stored are *held back*: they stay in the outbox, but are not resent until
+//! the restriction is replicated.
+//!
+//! The predicate `is_affected` is given a message's recipient, and its room's ID if that is known.
 
 use std::collections::BTreeSet;
 
@@ -11,13 +16,13 @@ use crate::types::id::{Mid, RoomId};
 use crate::wire::session::Target;
 
 impl Outbox {
-    /// Removes the drafts whose destination satisfies `is_for`, and returns their tickets and
+    /// Removes the affected drafts, which are the messages without an ID. Returns their tickets and
     /// destinations.
     pub(in crate::client) fn remove_drafts(
         &mut self,
-        is_for: impl Fn(&Target, Option<RoomId>) -> bool,
+        is_affected: impl Fn(&Target, Option<RoomId>) -> bool,
     ) -> Vec<(Ticket, Destination)> {
-        let drafts = self.drafts.iter().filter(|draft| is_for(&draft.to, draft.room));
+        let drafts = self.drafts.iter().filter(|draft| is_affected(&draft.to, draft.room));
         let removed: Vec<_> = drafts
             .map(|draft| (draft.ticket, Destination { to: draft.to.clone(), room: draft.room }))
             .collect();
@@ -28,20 +33,20 @@ impl Outbox {
         removed
     }
 
-    /// Splits the messages whose destination satisfies `is_for` into those that a server has stored
-    /// and those that no server has acknowledged.
+    /// Returns the IDs of the affected messages in two sets: first those that a server has stored,
+    /// then those that no server has acknowledged. Drafts are in neither.
     pub(in crate::client) fn stored_and_unanswered(
         &self,
-        is_for: impl Fn(&Target, Option<RoomId>) -> bool,
+        is_affected: impl Fn(&Target, Option<RoomId>) -> bool,
     ) -> (BTreeSet<Mid>, BTreeSet<Mid>) {
         let mut stored = BTreeSet::new();
         let mut unanswered = BTreeSet::new();
         for (mid, message) in self.retained.iter() {
-            if !is_for(&message.to, message.room) {
+            if !is_affected(&message.to, message.room) {
                 continue;
             }
 
-            if message.reached.is_some() {
+            if message.reached_level.is_some() {
                 stored.insert(*mid);
             } else {
                 unanswered.insert(*mid);

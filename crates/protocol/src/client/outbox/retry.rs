@@ -1,8 +1,12 @@
-//! Handles messages that a server rejects: they are retried later, retried under a new id, or
-//! abandoned.
+//! Handles messages that a server rejects: they are retried later, retried under a new ID, or
+//! abandoned. `rejection.rs` chooses the method to call for each error code.
 //!
-//! If no server can have accepted a message, its id may be regenerated. Otherwise the id is kept as
-//! long as a server may come back with it.
+//! A message ID begins with the time at which it was made, which the client estimates from a
+//! server's clock. If that clock was ahead, another server finds the ID in the future, and rejects
+//! the message as *too early*.
+//!
+//! A message only gets a new ID if no server can have accepted it. Otherwise it could appear twice,
+//! because a server that the client has lost may return with the message under its old ID.
 
 use std::time::Duration;
 
@@ -11,18 +15,19 @@ use crate::client::io::Ticket;
 use crate::types::id::{Mid, RequestId};
 use crate::types::time::Time;
 
-/// The maximum number of abandoned messages whose ids are remembered.
+/// The maximum number of abandoned messages whose IDs are remembered.
 const GIVEN_UP_MAX: usize = 1024;
 
-/// How long to wait for a fresh reading of the server's clock before regenerating an id.
-const REMAKE_WAIT: Duration = Duration::from_millis(100);
-/// The retry interval for a message whose id is in a server's future.
-const EARLY_RETRY: Duration = Duration::from_millis(500);
-/// How long such a message is retried. This is longer than connected servers need to exchange it.
-const EARLY_MAX: Duration = Duration::from_secs(10);
+/// How long to wait for a fresh reading of the server's clock before a message gets a new ID.
+const NEW_ID_DELAY: Duration = Duration::from_millis(100);
+/// The retry interval for a message that is too early and must keep its ID.
+const EARLY_RETRY_INTERVAL: Duration = Duration::from_millis(500);
+/// How long such a message is retried if no server has acknowledged it. If an earlier server did
+/// accept it and is still connected, the message reaches the current server well within this time.
+const EARLY_RETRY_MAX: Duration = Duration::from_secs(10);
 
-/// An id older than this is not in any server's future.
-const PAST_MS: u64 = 60_000;
+/// An ID older than this is not in any server's future.
+const CERTAINLY_PAST_MS: u64 = 60_000;
 
 /// A message that was rejected permanently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,75 +35,98 @@ pub(in crate::client) struct RejectedMessage {
     pub(in crate::client) ticket: Ticket,
     /// Whether an earlier server may have accepted it.
     pub(in crate::client) maybe_accepted: bool,
-    /// Whether an earlier server has stored it. The application then has its acknowledgement already.
+    /// Whether an earlier server has reported the message as stored.
     pub(in crate::client) was_stored: bool,
 }
 
 impl Outbox {
-    /// Handles a temporary rejection. Returns whether the request was a message.
-    pub(in crate::client) fn busy(&mut self, request: RequestId, again: Time) -> bool {
+    /// Handles a temporary rejection: queues the message again, and pauses all sending until
+    /// `retry_at`. Returns `false`, and does nothing, if `request` did not send a message.
+    pub(in crate::client) fn busy(&mut self, request: RequestId, retry_at: Time) -> bool {
         let Some(mid) = self.in_flight.remove(&request) else { return false };
         if self.retained.contains_key(&mid) {
             self.unsent.insert(mid);
         }
 
-        // The following messages are rejected too, so shrink the window only once.
+        // The other messages in flight will be rejected too. Only the first rejection, which starts
+        // the pause, halves the number of messages that may be in flight.
         if self.paused_until.is_none() {
             self.window = (self.window / 2).max(1);
         }
-        self.paused_until = Some(self.paused_until.map_or(again, |until| until.max(again)));
+        self.pause_until(retry_at);
         true
     }
 
-    /// Pauses because no server accepts writes. The retry sends the first message alone, since
-    /// later ones could otherwise be accepted ahead of it.
-    pub(in crate::client) fn hold(&mut self, request: RequestId, again: Time) {
-        self.busy(request, again);
+    /// Pauses all sending until `end`, unless it is already paused for longer.
+    fn pause_until(&mut self, end: Time) {
+        self.paused_until = Some(self.paused_until.map_or(end, |current| current.max(end)));
+    }
+
+    /// Like [`Self::busy`], for when no server accepts writes. The retry sends the first message
+    /// alone, since later ones could otherwise be accepted ahead of it.
+    pub(in crate::client) fn hold(&mut self, request: RequestId, retry_at: Time) {
+        self.busy(request, retry_at);
         self.window = 1;
     }
 
-    /// Handles a message whose id is in this server's future because an earlier server's clock was
-    /// ahead. If no server can have accepted it, it gets a new id. Otherwise it is retried under
-    /// its id until the servers have exchanged it or its time has come. After [`EARLY_MAX`] it is
-    /// abandoned, with its outcome still unknown, and its ticket is returned.
+    /// Handles a message that was rejected as too early. The client also calls this if the server
+    /// doesn't know the message's room yet. Returns the message's ticket if it is now abandoned,
+    /// and `None` if it will be retried.
+    ///
+    /// If no server can have accepted the message, it gets a new ID. Otherwise it is retried under
+    /// its old ID, until that is no longer in the future or the message has reached this server by
+    /// replication. After [`EARLY_RETRY_MAX`], an unacknowledged message is abandoned with its
+    /// outcome unknown.
     pub(in crate::client) fn too_early(&mut self, now: Time, request: RequestId) -> Option<Ticket> {
         let mid = self.in_flight.remove(&request)?;
         let message = self.retained.get_mut(&mid)?;
-        if message.maybe_accepted || message.reached.is_some() {
-            let since = *message.early_since.get_or_insert(now);
-            if message.reached.is_none() && now.since(since) > EARLY_MAX {
-                self.unanswered -= 1;
-                let message = self.remove(mid)?;
-                self.give_up(mid, &message);
-                return Some(message.ticket);
-            }
-            self.postponed.insert(mid, now + EARLY_RETRY);
-        } else if let Some(message) = self.retained.remove(&mid) {
-            self.unanswered -= 1;
-            let at = self.drafts.partition_point(|draft| draft.nth < message.nth);
-            self.drafts.insert(at, message);
-            let again = now + REMAKE_WAIT;
-            self.paused_until = Some(self.paused_until.map_or(again, |until| until.max(again)));
+        let is_stored = message.reached_level.is_some();
+        if !is_stored && !message.maybe_accepted {
+            self.return_to_drafts(now, mid);
+            return None;
         }
+
+        let early_since = *message.early_since.get_or_insert(now);
+        if !is_stored && now.since(early_since) > EARLY_RETRY_MAX {
+            self.unanswered -= 1;
+            let message = self.remove(mid)?;
+            self.remember_given_up(mid, &message);
+            return Some(message.ticket);
+        }
+
+        self.postponed.insert(mid, now + EARLY_RETRY_INTERVAL);
         None
     }
 
-    /// Whether any server may have accepted the rejected message.
+    /// Takes an unacknowledged message's ID away, so that it gets a new one after a short pause.
+    /// The message returns to the drafts, in its place in submission order.
+    fn return_to_drafts(&mut self, now: Time, mid: Mid) {
+        let Some(message) = self.retained.remove(&mid) else { return };
+        self.unanswered -= 1;
+
+        let position = self.drafts.partition_point(|draft| draft.nth < message.nth);
+        self.drafts.insert(position, message);
+        self.pause_until(now + NEW_ID_DELAY);
+    }
+
+    /// Whether any server has, or may have, accepted the message that `request` sent.
     pub(in crate::client) fn may_be_accepted(&self, request: RequestId) -> bool {
         let message = self.in_flight.get(&request).and_then(|mid| self.retained.get(mid));
-        message.is_some_and(|message| message.maybe_accepted || message.reached.is_some())
+        message.is_some_and(|message| message.maybe_accepted || message.reached_level.is_some())
     }
 
-    /// Whether a message that was rejected for its id's timestamp is far in the past. A retention
-    /// cutoff that has passed it never moves back.
+    /// Whether `request` resent a message that an earlier server may have accepted, and whose ID is
+    /// far older than the servers' time `clock_ms`.
+    ///
+    /// If a server rejects such an ID, the message is not too early but behind the retention
+    /// cutoff. A cutoff never moves back, so retrying is pointless.
     pub(in crate::client) fn is_past(&self, request: RequestId, clock_ms: u64) -> bool {
-        let doubtful =
-            |mid: &&Mid| self.retained.get(mid).is_some_and(|message| message.maybe_accepted);
-        let mid = self.in_flight.get(&request).filter(doubtful);
-        mid.is_some_and(|mid| mid.unix_ms().saturating_add(PAST_MS) < clock_ms)
+        let Some(mid) = self.in_flight.get(&request) else { return false };
+        let maybe_accepted = self.retained.get(mid).is_some_and(|message| message.maybe_accepted);
+        maybe_accepted && mid.unix_ms().saturating_add(CERTAINLY_PAST_MS) < clock_ms
     }
 
-    /// Handles a permanent rejection and returns the affected message.
+    /// Abandons the message that `request` sent, after a permanent rejection, and returns it.
     pub(in crate::client) fn refused(&mut self, request: RequestId) -> Option<RejectedMessage> {
         let mid = self.in_flight.remove(&request)?;
         self.abandon(mid)
@@ -107,13 +135,13 @@ impl Outbox {
     /// Removes a message that will not be sent again.
     pub(in crate::client) fn abandon(&mut self, mid: Mid) -> Option<RejectedMessage> {
         let mut message = self.remove(mid)?;
-        let was_stored = message.reached.is_some();
+        let was_stored = message.reached_level.is_some();
         if !was_stored {
             self.unanswered -= 1;
         }
 
         message.maybe_accepted |= was_stored;
-        self.give_up(mid, &message);
+        self.remember_given_up(mid, &message);
         Some(RejectedMessage {
             ticket: message.ticket,
             maybe_accepted: message.maybe_accepted,
@@ -121,8 +149,9 @@ impl Outbox {
         })
     }
 
-    /// Remembers the ID of an abandoned message, if a server may come back with it.
-    pub(super) fn give_up(&mut self, mid: Mid, message: &OutboxMessage) {
+    /// Remembers the ID of an abandoned message that a server may have accepted. The application
+    /// can then recognise the message if it appears after all.
+    fn remember_given_up(&mut self, mid: Mid, message: &OutboxMessage) {
         if !message.maybe_accepted {
             return;
         }
@@ -132,7 +161,7 @@ impl Outbox {
         self.given_up.insert(message.ticket, mid);
     }
 
-    /// The id of an abandoned message, if a server may have accepted it.
+    /// The ID of an abandoned message, if a server may have accepted it.
     pub(in crate::client) fn given_up(&self, ticket: Ticket) -> Option<Mid> {
         self.given_up.get(&ticket).copied()
     }
