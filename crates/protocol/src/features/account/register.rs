@@ -1,4 +1,7 @@
-//! Registration: a guest gets a permanent name and a password.
+//! Registration, which gives a guest a permanent name and a password.
+//!
+//! A *guest* is a user whose account has no password. The account stays the same when they
+//! register, so they keep their rooms and direct messages.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};
@@ -8,16 +11,16 @@ use crate::types::secret::Secret;
 /// The maximum length of a device name, in bytes.
 pub const DEVICE_BYTES_MAX: usize = 100;
 
-/// Gives the requester's account a permanent name and a password. All other sessions end and older
-/// tokens become invalid. An already registered user gives their current password to register a
+/// Gives the requester's account a permanent name and a password. The account's other sessions end,
+/// and its older tokens become invalid. A user who is already registered can use this to register a
 /// different name.
 #[request(13, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RegisterAccount {
-    /// The name, which must be the requester's or free.
+    /// The name to register. It must be free, or already belong to the requester.
     pub name: String,
-    /// The password.
+    /// The new password, or the current password if the account already has one.
     pub password: Secret,
-    /// The name of the requesting device; see `devices.rs`.
+    /// The name under which the requesting device appears in the account's device list.
     pub device: String,
 }

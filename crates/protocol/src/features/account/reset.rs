@@ -1,4 +1,10 @@
-//! Password resets: the owner, or an operator on a server, makes a link with which one account sets a new password.
+//! Password resets: links with which a user sets a new password without knowing the old one.
+//!
+//! The owner makes a link with [`MakeResetLink`]. An operator can also make one on a server's
+//! command line, and a user can ask for one by email. The link ends with a *secret*, whose contents
+//! [`ResetTarget`] describes. The user's client takes the secret from the link with [`split_link`],
+//! and sends it in [`ResetPassword`]. Afterwards, [`PasswordResets`] tells the user when the
+//! password was reset, and who made the link.
 
 pub mod list;
 
@@ -13,16 +19,20 @@ use crate::types::translatable::{Arg, Text};
 
 pub use list::{ListResetLinks, ResetLinkInfo, RevokeResetLink};
 
-/// Makes a reset link for an account. Only the owner may. Answered by [`ResetLink`], then done.
+/// The number of random bytes at the end of a link's secret.
+const RANDOM_BYTES: usize = 16;
+
+/// Makes a reset link for an account. Only the owner can do this. Answered by [`ResetLink`], then
+/// `Done`.
 #[request(40, Changes, response = ResetLink)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MakeResetLink {
-    /// Whose password the link resets.
+    /// The account whose password the link resets.
     pub account: AccountId,
 }
 
-/// Sets a new password with a reset link. Like a login, it is sent before the attach and answered by [`LoggedIn`](super::login::LoggedIn). A
-/// retry must use the same change id.
+/// Sets a new password with a reset link. Like a login, it is sent before the attach and answered
+/// by [`LoggedIn`]. A retry must use the same change ID (`mid`).
 #[request(41, Changes, response = LoggedIn)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResetPassword {
@@ -34,22 +44,24 @@ pub struct ResetPassword {
     pub device: String,
 }
 
-/// A new reset link.
+/// A new reset link: the response to [`MakeResetLink`].
 #[update(20)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct ResetLink {
     /// The name with which the account logs in.
     pub name: String,
-    /// The secret.
+    /// The secret with which each of the `links` ends.
     pub secret: Secret,
-    /// Complete links: one for programs, and one for each address of the web app.
+    /// The complete links: a `chatty://` link for native clients, and one for each address of the
+    /// web app.
     pub links: Vec<Secret>,
-    /// When it expires, in unix milliseconds.
+    /// When the link expires, in Unix milliseconds.
     pub expires_ms: u64,
 }
 
-/// The latest resets of the account's password, newest first. Sent with its device list, if there are any.
+/// The latest resets of the account's password, newest first. If there are any, this is sent with
+/// the account's device list.
 #[update(21)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -62,7 +74,8 @@ pub struct PasswordResets {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct PasswordReset {
-    /// The current name of the owner who made the link, the sender of an emailed one, or `None` if it was made on a server.
+    /// Who made the link: the owner's current name, or the sender if the link was emailed. `None`
+    /// means that an operator made it on a server.
     pub by: Option<String>,
     /// When the link was used, in unix milliseconds.
     pub at_ms: u64,
@@ -98,8 +111,11 @@ impl PasswordReset {
     }
 }
 
-/// The contents of a link's secret: the length of the name, the name, the account, and 16 random bytes. The name lets a
-/// client show whose password it is about to set without asking a server.
+/// The account whose password a link resets, as encoded in the link's secret.
+///
+/// A secret consists of one byte with the name's length, the name, the 16-byte account ID, and 16
+/// random bytes. The name lets a client show whose password it is about to set without asking a
+/// server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResetTarget {
     /// The name with which the account logs in.
@@ -109,34 +125,49 @@ pub struct ResetTarget {
 }
 
 impl ResetTarget {
-    /// Reads a secret. Returns `None` if it is incomplete or of another kind.
+    /// Decodes the target from a link's secret. Returns `None` if the secret is incomplete, or is
+    /// not that of a reset link.
     pub fn of(secret: &Secret) -> Option<Self> {
         let bytes = secret.bytes()?;
-        let (length, rest) = bytes.split_first()?;
-        let (name, rest) = rest.split_at_checked(usize::from(*length))?;
-        let (account, random) = rest.split_first_chunk::<16>()?;
-        let name = String::from_utf8(name.to_vec()).ok()?;
-        (random.len() == 16).then(|| Self { name, account: AccountId::from_bytes(*account) })
+        let (name_length, rest) = bytes.split_first()?;
+        let (name_bytes, rest) = rest.split_at_checked(usize::from(*name_length))?;
+        let (account_bytes, random) = rest.split_first_chunk::<16>()?;
+        let name = String::from_utf8(name_bytes.to_vec()).ok()?;
+
+        if random.len() != RANDOM_BYTES {
+            return None;
+        }
+        Some(Self { name, account: AccountId::from_bytes(*account_bytes) })
     }
 
+    /// Encodes the secret of a link for this target. `random` must have 16 bytes.
     #[doc(hidden)]
     pub fn secret(&self, random: &[u8]) -> Secret {
-        // A name has at most 32 characters and a suffix, so its length fits.
-        let length = u8::try_from(self.name.len()).unwrap_or(u8::MAX);
-        Secret::of(&[&[length], self.name.as_bytes(), &self.account.to_bytes(), random].concat())
+        // A name has at most 32 characters and a suffix, so its length fits in a byte.
+        let name_length = u8::try_from(self.name.len()).unwrap_or(u8::MAX);
+        let account_bytes = self.account.to_bytes();
+        let parts: [&[u8]; 4] = [&[name_length], self.name.as_bytes(), &account_bytes, random];
+        Secret::of(&parts.concat())
     }
 }
 
-/// Builds a reset link to a cluster's `chatty://` URL or to an address of the web app.
+/// Builds a reset link. `base_url` is the cluster's `chatty://` URL, or an address of the web app.
+///
+/// The secret goes into the URL's fragment, as in `https://chat.example.com/#reset/SECRET`.
 pub fn link_to(base_url: &str, secret: &Secret) -> Secret {
     let base_url = base_url.trim_end_matches('/');
-    let mark = if base_url.contains('#') { "/" } else { "/#" };
-    Secret::new(format!("{base_url}{mark}reset/{}", secret.reveal()))
+
+    // A cluster's URL already has a fragment, which the link continues.
+    let separator = if base_url.contains('#') { "/" } else { "/#" };
+    Secret::new(format!("{base_url}{separator}reset/{}", secret.reveal()))
 }
 
-/// Splits a reset link into its place and its secret, which may be incomplete. Returns `None` for any other text.
+/// Splits a link from [`link_to`] into its base URL and its secret. The secret is not checked, so
+/// it may be incomplete. Returns `None` if the text is not a reset link.
 pub fn split_link(link: &str) -> Option<(&str, Secret)> {
     let (rest, secret) = link.trim().rsplit_once('/')?;
     let base_url = rest.strip_suffix("reset")?.strip_suffix(['/', '#'])?;
-    link.contains('#').then(|| (base_url, Secret::new(secret)))
+
+    let has_fragment = link.contains('#');
+    has_fragment.then(|| (base_url, Secret::new(secret)))
 }

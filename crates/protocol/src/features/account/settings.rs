@@ -1,4 +1,7 @@
 //! Notification settings: muted rooms, ignored users and highlight words.
+//!
+//! A [`Setting`] is one entry, such as "this room is muted", that a user turns on or off. Settings
+//! are stored with the account, so all of its devices share them.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -6,50 +9,52 @@ use serde::{Deserialize, Serialize};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::{first_sixteen, to_bytes};
 
-/// The maximum number of active settings per account.
+/// The maximum number of settings that an account can have turned on.
 pub const SETTINGS_MAX: usize = 1000;
 
 /// The maximum length of a highlight word, in bytes.
 pub const WORD_BYTES_MAX: usize = 100;
 
-/// Enables or disables a setting.
+/// Turns one of the account's notification settings on or off.
 #[request(6, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeSetting {
-    /// The setting.
+    /// The setting to change.
     pub what: Setting,
-    /// Its new state.
+    /// Whether the setting is on or off from now on.
     pub to: Switch,
 }
 
-/// A setting.
+/// One entry in an account's notification settings. Each variant says what applies while it is on.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Setting {
-    /// Messages in this room notify the account only if they mention it.
+    /// Messages in this room notify the user only if they mention the user.
     Muted(RoomId),
     /// Messages from this account are hidden.
     Ignored(AccountId),
-    /// A message with this word notifies the account like a mention.
+    /// A message with this highlight word notifies the user as a mention does.
     Word(String),
 }
 
-/// All of an account's settings. Sent to its followers initially and on each change.
+/// All of an account's notification settings. Sessions that follow their account receive this at
+/// the start and after each change.
 #[update(3)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct Settings {
-    /// The enabled settings.
+    /// The settings that are turned on.
     pub settings: Vec<Setting>,
 }
 
 impl Setting {
-    /// Its register's subkey: half a hash, so that it is short for every setting.
+    /// The part of a register's key that tells this setting from the account's other settings. It
+    /// is the first 16 bytes of the setting's hash, so that even a long word fits.
     #[doc(hidden)]
     pub fn subkey(&self) -> u128 {
         first_sixteen(&blake3::hash(&to_bytes(self)))
     }
 }
 
-/// On or off.
+/// Whether something is on or off. Requests of other features use this type too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Switch {
     /// Enabled.
