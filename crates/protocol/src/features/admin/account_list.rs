@@ -1,4 +1,7 @@
-//! Lists and searches all accounts, with their roles and how they log in.
+//! Lets the owner and administrators list and search all accounts, one page at a time.
+//!
+//! Each entry has the account's role and how it logs in. The *provider* is the single sign-on
+//! provider, if the chat uses one.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
@@ -11,44 +14,45 @@ use crate::types::id::AccountId;
 /// The maximum number of accounts in one response.
 pub const ACCOUNTS_PER_PAGE: usize = 50;
 
-/// Requests an [`AccountPage`]. Only the owner and administrators can.
+/// Requests a page of the accounts that match a query and a filter. Only the owner and
+/// administrators can do this.
 ///
 /// - Response: `AccountPage` (106), then `Done`.
 #[request(161, Reads, response = AccountPage, matches = |request, page| page.request == *request)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ListAccounts {
-    /// A part of the name, nickname or title. An empty one matches everyone.
+    /// A part of the full name, nickname or title. An empty query matches everyone.
     pub query: String,
-    /// Which accounts.
+    /// Limits the list to one kind of account.
     pub filter: AccountFilter,
-    /// The `next` of the previous page.
+    /// The [`AccountPage::next`] of the previous page, or `None` for the first page.
     pub after: Option<DirectoryPosition>,
 }
 
-/// A selection of accounts.
+/// Which accounts [`ListAccounts`] lists.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum AccountFilter {
-    /// All.
+    /// All accounts.
     #[default]
     All,
     /// The owner and administrators.
     Administrators,
-    /// Those that are suspended.
+    /// The suspended accounts.
     Suspended,
 }
 
-/// A page of accounts.
+/// A page of accounts: the response to [`ListAccounts`].
 #[update(106)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct AccountPage {
-    /// The request that it answers.
+    /// The request that this page answers.
     pub request: ListAccounts,
-    /// In the order of their names.
+    /// The matching accounts, sorted by name.
     pub accounts: Vec<AccountInfo>,
-    /// Where the next page starts, if there is one.
+    /// Where the next page starts, or `None` if this is the last page.
     pub next: Option<DirectoryPosition>,
 }
 
@@ -56,25 +60,26 @@ pub struct AccountPage {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct AccountInfo {
-    /// Its ID.
+    /// The account's ID.
     pub account: AccountId,
-    /// Its nickname.
+    /// The user's nickname.
     pub nick: String,
-    /// Its full name, which may be empty.
+    /// The user's full name, which may be empty.
     pub full_name: String,
-    /// Its highest role.
+    /// The user's highest role.
     pub role: ChatRole,
-    /// Whether a group at the identity provider makes it an administrator.
+    /// Whether the user is an administrator because they are in a group at the provider.
     pub is_provider_admin: bool,
-    /// How it logs in.
+    /// How the user logs in.
     pub login: LoginMethod,
-    /// Whether it has a second factor.
+    /// Whether the user has set up two-factor authentication.
     pub has_second_factor: bool,
-    /// Whether it is paused until its next login at the provider.
+    /// Whether the user's login at the provider has expired. The account is then paused until they
+    /// log in there again.
     pub is_login_expired: bool,
-    /// How long it is suspended, if it is.
+    /// How long the suspension lasts, or `None` if the account is not suspended.
     pub suspension: Option<Term>,
-    /// When it was last online.
+    /// When the user was last online.
     pub seen: Seen,
 }
 
@@ -82,10 +87,10 @@ pub struct AccountInfo {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ChatRole {
-    /// None.
+    /// The user has no special role.
     #[default]
     Member,
-    /// They can invite people.
+    /// The user can invite people to the chat.
     Inviter,
     /// An administrator.
     Administrator,
@@ -97,11 +102,11 @@ pub enum ChatRole {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum LoginMethod {
-    /// It can't: only the device that created it has its token.
+    /// The account has no way to log in. Only the device that created it has its token.
     #[default]
     Guest,
     /// With a password.
     Password,
-    /// At the identity provider.
+    /// Through the single sign-on provider.
     Provider,
 }

@@ -1,11 +1,14 @@
-//! Appointing administrators.
+//! Appointing and removing administrators.
+//!
+//! Administrators help the owner to run the chat: they manage users and most settings. The owner
+//! chooses them with [`SetAdministrator`], and [`AdministratorStatus`] tells their clients.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
 use crate::types::id::AccountId;
 
-/// Appoints or removes an administrator. Only the owner can.
+/// Appoints or removes an administrator. Only the owner can do this.
 ///
 /// - Response: `Done`. The user gets `AdministratorStatus` (105).
 #[request(160, Changes)]
@@ -14,15 +17,17 @@ use crate::types::id::AccountId;
 pub struct SetAdministrator {
     /// The user.
     pub account: AccountId,
-    /// Whether they are one from now on.
+    /// Whether the user is an administrator from now on.
     pub is_administrator: bool,
 }
 
-/// Sent to the followers of an account that is or may have been an administrator: at the start and after each change.
+/// Tells a user whether they are an administrator. If they are or may have been one, the sessions
+/// that follow their account receive this at the start and after each change.
 #[update(105)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct AdministratorStatus {
-    /// Whether the user is one. The owner has their powers in any case.
+    /// Whether the user is an administrator. The owner has an administrator's powers even if this
+    /// is false.
     pub is_administrator: bool,
 }

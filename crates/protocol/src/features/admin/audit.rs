@@ -1,4 +1,7 @@
-//! The audit log: who did what to whom, and when.
+//! The audit log, which records who did what to whom, and when.
+//!
+//! It has an entry for each use of a role, such as a ban, and for each change of a credential. The
+//! owner and administrators read it with [`ReadAuditLog`].
 
 pub mod read;
 

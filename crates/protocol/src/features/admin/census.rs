@@ -1,4 +1,9 @@
-//! Lists all users and rooms of the cluster for its owner and administrators, without any message content.
+//! The *census*: a list of the cluster's users or rooms, for its owner and administrators. It
+//! contains no messages.
+//!
+//! A user's entry is a [`Resident`], and a room's entry is a [`Place`]. One [`GetCensus`] returns
+//! up to [`LIST_ENTRIES_MAX`] entries, split into chunks of the type [`CensusPage`]. To get more, a
+//! client asks for the entries after the last ID that it has received.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -6,78 +11,82 @@ use serde::{Deserialize, Serialize};
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 
-/// The maximum number of users or rooms per request. To get more, ask for those after the last one.
+/// The maximum number of users or rooms that one request returns.
 pub const LIST_ENTRIES_MAX: usize = 5000;
 
-/// Requests users or rooms. Answered by [`CensusPage`] chunks, then `Done`.
+/// Lists the cluster's users or rooms. Only the owner and administrators can do this. Answered by
+/// [`CensusPage`] chunks, then `Done`.
 #[request(24, Reads, response = CensusPage)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GetCensus {
-    /// The users after this account; 0 starts at the beginning.
+    /// Lists the users whose IDs follow this one. The ID 0 starts at the beginning.
     People(AccountId),
-    /// The rooms after this one; 0 starts at the beginning.
+    /// Lists the rooms whose IDs follow this one. The ID 0 starts at the beginning.
     Rooms(RoomId),
 }
 
-/// One chunk of the list.
+/// One chunk of the response to [`GetCensus`]. It has either users or rooms.
 #[update(10)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct CensusPage {
-    /// Sorted by account.
+    /// The users, sorted by account ID.
     pub people: Vec<Resident>,
-    /// Sorted by ID.
+    /// The rooms, sorted by ID.
     pub rooms: Vec<Place>,
 }
 
-/// A user in the list.
+/// A user's entry in the census.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Resident {
     /// The account.
     pub account: AccountId,
     /// The nickname.
     pub nick: String,
-    /// Whether the name is registered.
+    /// Whether the user is a guest or registered.
     pub kind: Kind,
     /// When the user was last online.
     pub seen: Seen,
-    /// The number of rooms joined.
+    /// The number of rooms of which the user is a member.
     pub rooms: u32,
-    /// The cluster role: see `owner::cluster_role`.
+    /// The user's role in the cluster: [`Rank::Founder`] is the owner, [`Rank::Op`] can invite
+    /// people, and [`Rank::Member`] is anyone else.
     pub rank: Rank,
-    /// The reason for the suspension, if suspended.
+    /// Why the user is suspended, or that the sign-on provider has refused them. `None` if neither
+    /// is the case.
     pub suspended: Option<String>,
 }
 
 /// Whether an account is a guest or registered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Kind {
-    /// Only the holder of its identity file can use the account.
+    /// The account has no password. Only the device that has its token can use it.
     Guest,
-    /// It has a name and a password.
+    /// The account has a permanent name and a password.
     Registered,
 }
 
-/// When a user was last attached.
+/// When a user was last online, which means attached to any server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub enum Seen {
-    /// Currently attached.
+    /// The user is online now.
     Now,
-    /// Attached until this time, in Unix milliseconds.
+    /// The user was online until this time, in Unix milliseconds.
     Until(u64),
-    /// Not since this server started, or too long ago.
+    /// The user has not been online since this server started, or was online too long ago.
     #[default]
     Unknown,
 }
 
-/// A room in the list.
+/// A room's entry in the census.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Place {
-    /// Its id.
+    /// The room's ID.
     pub room: RoomId,
-    /// Its name.
+    /// The room's name.
     pub name: String,
     /// The number of members.
     pub members: u32,
-    /// How many members are moderators or the founder. If none, the owner can appoint one.
+    /// The number of moderators, including the founder. If it is 0, the owner can appoint a
+    /// moderator.
     pub ops: u32,
 }

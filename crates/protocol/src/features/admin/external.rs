@@ -1,4 +1,12 @@
-//! External members, who see only the rooms that they were added to, and the people in those.
+//! External members: users who see only the rooms that they were added to, and the people in those
+//! rooms. All other users are *full members*.
+//!
+//! [`InviteExternal`] creates an invitation for new external members, and [`SetExternal`] converts
+//! an existing account either way. The updates tell clients who is external.
+//!
+//! A chat can have external members only if joining needs an invitation. Otherwise an external
+//! member could return under a new account, and see everything. [`GuestSetting`] tells clients
+//! whether the chat requires invitations.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -9,7 +17,8 @@ use crate::types::id::{AccountId, RoomId};
 /// The first version of the client protocol with external members.
 pub const EXTERNAL_SINCE: u16 = 6;
 
-/// Creates an invitation to a room, whose newcomers become external members. It is refused while anyone can join the chat.
+/// Creates an invitation to a room. People who use it to join the chat become external members. The
+/// request is refused while anyone can join the chat without an invitation.
 ///
 /// - Response: `InvitationIs` (8), then `Done`.
 #[request(206, Changes, response = CreatedInvitation)]
@@ -20,11 +29,12 @@ pub struct InviteExternal {
     pub room: RoomId,
     /// When the invitation expires, in Unix milliseconds.
     pub until_ms: u64,
-    /// For how many people.
+    /// How many people can use the invitation.
     pub people: u32,
 }
 
-/// Makes an account an external or a full member, or changes its end date. It stays in its rooms, and loses its roles.
+/// Makes a user an external or a full member, or changes when their external access ends. The user
+/// stays in their rooms, but loses their roles.
 ///
 /// - Response: `Done`.
 #[request(207, Changes)]
@@ -33,57 +43,65 @@ pub struct InviteExternal {
 pub struct SetExternal {
     /// The account.
     pub account: AccountId,
-    /// `None` for a full member.
+    /// The user's terms as an external member, or `None` to make them a full member.
     pub external: Option<External>,
 }
 
-/// The terms of an external member.
+/// The terms on which an external member has access.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct External {
-    /// When the account is suspended, in Unix milliseconds.
+    /// When the access ends, in Unix milliseconds. The account is suspended from then on. `None`
+    /// means that the access doesn't end.
     pub ends_ms: Option<u64>,
 }
 
-/// Sent to the followers of an account that is or was an external member.
+/// Tells a user whether they are an external member. If they are or were one, the sessions that
+/// follow their account receive this.
 #[update(134)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ExternalStatus {
-    /// `None` for a full member.
+    /// The user's terms as an external member, or `None` if they are a full member.
     pub external: Option<External>,
 }
 
-/// The external members among the accounts of the `AccountPage` (106) that follows, or the identities that were guests
-/// among those of the `IdentityList` that follows. It is left out if there are none.
+/// Says which entries of the list that follows are external. It is left out if none are.
 ///
-/// A newcomer with the personal invitation of such an identity becomes an external member, unless anyone can join.
+/// Before an `AccountPage` (106), it names the external members. Before an `IdentityList` (43), it
+/// names the imported identities that were guests in the other chat. A newcomer with the personal
+/// invitation of such an identity becomes an external member, unless anyone can join the chat.
 #[update(135)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ExternalAccounts {
-    /// Each with its terms.
+    /// The ID and the terms of each such account or identity.
     pub accounts: Vec<(AccountId, External)>,
 }
 
-/// The external members of a room. Its subscribers get this if the chat has ever had any.
+/// Counts a room's external members, and names one of them. Sessions that have the room open
+/// receive this if the chat has ever had an external member. If the room has any, it also comes
+/// with the room's entry in the conversation list.
 #[update(150)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ExternalMembers {
     /// The room.
     pub room: RoomId,
-    /// How many there are.
+    /// The number of external members in the room.
     pub count: u32,
-    /// One of them, with their nickname.
+    /// The account and the nickname of one of them, or `None` if the room has none.
     pub first: Option<(AccountId, String)>,
 }
 
-/// The `guests` setting. If it has ever been set, sessions that follow their account get this at the start and after each change.
+/// Says whether the cluster setting `guests` requires an invitation to join the chat. If it has
+/// ever been set, sessions that follow their account receive this at the start and after each
+/// change.
 #[update(151)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct GuestSetting {
-    /// Whether it is `no`. Otherwise each listener decides.
+    /// Whether the setting is `no`, so that every newcomer needs an invitation. If false, that
+    /// depends on the listener through which they connect.
     pub requires_invitation: bool,
 }

@@ -1,26 +1,30 @@
-//! How many of the cluster's files a server holds.
+//! How many of the cluster's uploaded files a server holds.
+//!
+//! A file belongs to a message, but its bytes are replicated separately. A server can therefore
+//! know of a file that it still has to fetch. It holds a file *whole* once it has all the bytes.
 
 use chatty_derive::{Fields, update};
 use serde::{Deserialize, Serialize};
 
-/// The files whose messages a server has. If there are any, this precedes the `Status` that a session
-/// requests without attaching.
+/// Counts the files that a server knows of from their messages, and those that it lacks. If there
+/// are any files, this precedes the `Status` that a session requests without attaching.
 #[update(38)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct FileStatus {
-    /// Their number, without those that a site fetches only on demand.
+    /// The number of files that the server should hold. That excludes files which stay at another
+    /// site until a user here asks for them.
     pub count: u64,
-    /// Their size with thumbnails, according to their messages.
+    /// The total size of the files and their thumbnails, according to their messages.
     pub bytes: u64,
-    /// How many of them the server lacks, although a linked server holds them whole.
+    /// How many files the server lacks, but can fetch from a linked server that holds them whole.
     pub to_fetch: u64,
-    /// How many of them neither the server nor a linked one holds whole.
+    /// How many files are whole neither on this server nor on any server that it is linked to.
     pub incomplete: u64,
 }
 
 impl FileStatus {
-    /// How many of them the server holds whole.
+    /// How many files the server holds whole.
     pub const fn whole(&self) -> u64 {
         self.count.saturating_sub(self.to_fetch).saturating_sub(self.incomplete)
     }

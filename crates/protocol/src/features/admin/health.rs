@@ -1,4 +1,7 @@
-//! The cluster's health: the problems that a person must act on.
+//! The cluster's health, as one server reports it.
+//!
+//! A *problem* is something that a person must act on, and a *warning* is something that can wait.
+//! Both have the type [`Problem`], but only problems make the cluster unhealthy.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -8,37 +11,41 @@ use crate::types::id::{Mid, RequestId};
 use crate::types::problem::Problem;
 use crate::wire::session::{RawRequest, Request};
 
-/// Asks for a [`HealthReport`]. Like a server's status, it needs no account, and is answered even
-/// while the server accepts no clients.
+/// Requests a [`HealthReport`]. The request needs no account, and is answered even while the server
+/// accepts no clients.
 #[request(44, Reads, response = HealthReport, also = HealthWarnings)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetHealth {}
 
-/// The problems of a server and its linked peers. The owner and administrators who follow their account
-/// also receive this without asking: at the start and after each change.
+/// The problems of a server and of the servers that it is linked to. Sessions of the owner and of
+/// administrators that follow their account also receive this without asking: at the start and
+/// after each change.
 #[update(29)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct HealthReport {
-    /// Empty if all is well.
+    /// The problems. The list is empty if the cluster is healthy.
     pub problems: Vec<Problem>,
 }
 
-/// Precedes the response to [`GetHealth`] if there is something that can wait.
+/// The warnings: faults that can wait. If there are any, this precedes the response to
+/// [`GetHealth`].
 #[update(147)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct HealthWarnings {
-    /// They don't make the cluster unhealthy.
+    /// The warnings.
     pub warnings: Vec<Problem>,
 }
 
 impl GetHealth {
-    /// The request as it is sent without an account.
+    /// Builds the request for a connection that has not attached. The response carries the ID
+    /// `request`.
     pub fn before_attach(self, request: RequestId) -> Request {
         let payload = crate::types::to_bytes(&self);
         Request::Feature(RawRequest {
             request,
+            // The request changes nothing, so it needs no change ID.
             mid: Mid::default(),
             number: Self::NUMBER,
             what: payload,

@@ -1,4 +1,13 @@
-//! Listing imported identities and assigning them to accounts.
+//! Lets the owner list imported identities and assign them to accounts.
+//!
+//! An *identity* stands for a user of another chat whose history was imported. It has a placeholder
+//! `AccountId`, which is the author of its messages, but nobody can log in to it. The account that
+//! an identity is assigned to is its *holder*, which gets the identity's messages and rooms. A
+//! *personal invitation* is a link with which a user takes over one identity.
+//!
+//! [`IdentityList`] has a custom encoding. The identities come first, without their
+//! [`IdentityDetails`]. A *trailer* follows with the details of each, in the same order. Servers
+//! before minor version 5 send no trailer, and older clients ignore it.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
@@ -12,19 +21,19 @@ use crate::wire::session::RawUpdate;
 /// The maximum number of identities that one account can hold.
 pub const HELD_MAX: usize = 64;
 
-/// Lists imported identities for the cluster's owner, up to [`LIST_ENTRIES_MAX`](crate::features::admin::census::LIST_ENTRIES_MAX) at a time. Answered
-/// by [`IdentityList`] chunks, then `Done`.
+/// Lists imported identities. Only the cluster's owner can do this.
 ///
 /// - Response: `IdentityList` (43) chunks with up to 5,000 identities in all, then `Done`.
 #[request(69, Reads, response = IdentityList)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ListIdentities {
-    /// Continues after this identity; 0 starts at the beginning.
+    /// The list continues after the identity with this ID. The ID 0 starts at the beginning.
     pub after: AccountId,
 }
 
-/// Assigns an identity to an account, in place of any earlier one. Only the cluster's owner can do this.
+/// Assigns an imported identity to an account, which replaces any previous holder. Only the
+/// cluster's owner can do this.
 ///
 /// - Response: `Done`, once the linked servers have the change.
 #[request(70, Changes)]
@@ -33,11 +42,11 @@ pub struct ListIdentities {
 pub struct AssignIdentity {
     /// The identity.
     pub identity: AccountId,
-    /// Its new holder, or `None` for nobody.
+    /// The new holder, or `None` to leave the identity unassigned.
     pub account: Option<AccountId>,
 }
 
-/// One chunk of the list, sorted by ID.
+/// One chunk of the response to [`ListIdentities`], sorted by ID.
 #[update(43, custom_encoding)]
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -46,44 +55,45 @@ pub struct IdentityList {
     pub identities: Vec<ImportedIdentity>,
 }
 
-/// An identity in the list.
+/// An identity's entry in an [`IdentityList`].
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ImportedIdentity {
-    /// Its placeholder account, which is the author of its messages.
+    /// The identity's placeholder account.
     pub id: AccountId,
-    /// Who it was in the other chat.
+    /// Who the user was in the other chat.
     pub profile: IdentityProfile,
-    /// The account that holds it, and that account's name.
+    /// The holder's account and name, or `None` if the identity is unassigned.
     pub holder: Option<(AccountId, String)>,
-    /// How many public rooms it is in.
+    /// How many public rooms the identity is in.
     pub public_rooms: u32,
-    /// How many private rooms and direct conversations it is in.
+    /// How many private rooms and direct conversations the identity is in.
     pub private_rooms: u32,
-    /// What follows the chunk from version 5 on.
+    /// The details from the list's trailer. They are empty if the server sent no trailer.
     #[serde(skip)]
     pub details: IdentityDetails,
 }
 
-/// What the owner needs to tell identities apart and to invite them.
+/// What the owner needs to tell identities apart, and to invite their users.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct IdentityDetails {
     /// The full name; empty if unknown.
     pub full_name: String,
-    /// The email address, and whether to invite them.
+    /// The user's email address, and whether they were still active.
     pub contact: IdentityContact,
-    /// The valid personal invitations, with their expiry in Unix milliseconds. Only concurrent requests create several.
+    /// The ID and the expiry, in Unix milliseconds, of each valid personal invitation. There are
+    /// several only if they were created concurrently.
     pub invitations: Vec<(InvitationId, u64)>,
 }
 
-/// The identities whose messages are the recipient's own. Sent to an account's followers once the
-/// cluster has assigned any.
+/// The imported identities that the user holds, whose messages count as the user's own. Once the
+/// cluster has assigned any identity, sessions that follow their account receive this.
 #[update(44)]
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct OwnIdentities {
-    /// Their placeholder accounts.
+    /// The identities' placeholder accounts.
     pub identities: Vec<AccountId>,
 }
 
@@ -98,8 +108,10 @@ impl FeatureUpdate for IdentityList {
             return None;
         }
 
-        let (mut list, trailer) = postcard::take_from_bytes::<Self>(&update.what).ok()?;
-        let trailer: Vec<IdentityDetails> = postcard::from_bytes(trailer).unwrap_or_default();
+        let (mut list, trailer_bytes) = postcard::take_from_bytes::<Self>(&update.what).ok()?;
+
+        // An older server sends no trailer, which leaves the details empty.
+        let trailer: Vec<IdentityDetails> = postcard::from_bytes(trailer_bytes).unwrap_or_default();
         for (identity, details) in list.identities.iter_mut().zip(trailer) {
             identity.details = details;
         }
@@ -107,26 +119,28 @@ impl FeatureUpdate for IdentityList {
     }
 }
 
-/// What only the owner sees of an identity. It is personal data, stored in the identity's own room.
+/// How to reach an identity's user. Only the owner sees this. It is personal data, so it is stored
+/// in the identity's own room, and is erased with the identity.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct IdentityContact {
     /// The email address; empty if unknown.
     pub email: String,
-    /// Whether the account was deactivated in the other chat.
+    /// Whether the user was deactivated in the other chat. If so, they get no personal invitation.
     pub is_deactivated: bool,
 }
 
-/// Who an identity was in the other chat. It is personal data, stored in the identity's own room.
+/// Who an identity's user was in the other chat. This is personal data too, and is stored like an
+/// [`IdentityContact`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct IdentityProfile {
-    /// The user's name there.
+    /// The user's name in the other chat.
     pub name: String,
-    /// The chat that it was imported from.
+    /// The chat from which the user was imported.
     pub source: String,
-    /// The user's ID there.
+    /// The user's ID in the other chat.
     pub source_id: String,
-    /// Whether it was a program.
+    /// Whether the user was a bot.
     pub is_bot: bool,
 }

@@ -1,4 +1,5 @@
-//! The cluster's current servers, for commands that query each of them.
+//! Lists the cluster's current servers. Commands use the list to find the servers, and then query
+//! each of them.
 
 use chatty_derive::{Fields, request, update};
 use serde::{Deserialize, Serialize};
@@ -7,33 +8,38 @@ use crate::features::Feature;
 use crate::types::id::{Mid, RequestId, ServerName};
 use crate::wire::session::{RawRequest, Request, ServerAddr};
 
-/// Asks for a [`ServerRoster`]. Like a server's status, it needs no account.
+/// Requests a [`ServerRoster`]. The request needs no account.
 #[request(116, Reads, response = ServerRoster)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetRoster;
 
-/// The servers, according to one of them.
+/// The cluster's servers, as the answering server knows them.
 #[update(64)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct ServerRoster {
-    /// The server that answers.
+    /// The answering server.
     pub sender: ServerName,
-    /// The roster's era and number, or `None` for a fixed list. The greatest is the newest.
+    /// The roster's era and its number. Each recovery of the cluster starts a new era, so of
+    /// several servers' answers, the one with the greatest pair is the newest. `None` means that
+    /// the cluster has a fixed list of servers instead of a roster.
     pub version: Option<(u64, u64)>,
     /// All servers.
     pub servers: Vec<ServerAddr>,
-    /// Those of them that the sender's clients should use.
+    /// The servers that the sender's clients should use. They are among `servers`.
     pub serving: Vec<ServerAddr>,
 }
 
 impl GetRoster {
-    /// The request as it is sent without an account.
+    /// Builds the request for a connection that has not attached. The response carries the ID
+    /// `request`.
     pub const fn before_attach(self, request: RequestId) -> Request {
         Request::Feature(RawRequest {
             request,
+            // The request changes nothing, so it needs no change ID.
             mid: Mid::new(0),
             number: Self::NUMBER,
+            // The request has no fields, so its payload is empty.
             what: Vec::new(),
         })
     }

@@ -1,4 +1,11 @@
-//! Reading the audit log.
+//! Lets the owner and administrators read the audit log, one page at a time, newest first.
+//!
+//! Each [`AuditEntry`] records one *action*, such as a ban. Its *actor* is the user who acted, and
+//! its *target* is the user who was acted on. The client turns an entry into a sentence with
+//! [`AuditEntry::to_text`].
+//!
+//! An entry about a private room can be *redacted*. If the owner doesn't moderate that room, they
+//! learn who did what, but not where or to whom.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
@@ -12,18 +19,18 @@ use crate::types::translatable::Text;
 /// The maximum number of entries in one response.
 pub const ENTRIES_PER_PAGE: usize = 50;
 
-/// Requests an [`AuditPage`]. Only the owner and administrators can.
+/// Requests a page of the audit log. Only the owner and administrators can do this.
 ///
 /// - Response: `AuditPage` (107), then `Done`.
 #[request(162, Reads, response = AuditPage, matches = |request, page| page.request == *request)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ReadAuditLog {
-    /// Only actions of this category.
+    /// If set, only actions of this category are listed.
     pub category: Option<AuditCategory>,
-    /// Only actions by or on this user.
+    /// If set, only actions with this user as their actor or target are listed.
     pub user: Option<AccountId>,
-    /// The `next` of the previous page.
+    /// The [`AuditPage::next`] of the previous page, or `None` for the first page.
     pub before: Option<Key>,
 }
 
@@ -32,39 +39,42 @@ pub struct ReadAuditLog {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct AuditPage {
-    /// The request that it answers.
+    /// The request that this page answers.
     pub request: ReadAuditLog,
-    /// Newest first. There may be none even though more pages follow.
+    /// The entries, newest first. A page can be empty even though more pages follow.
     pub entries: Vec<AuditEntry>,
-    /// Where to continue, if there may be older entries. It is valid on every server.
+    /// Where the next page starts, or `None` if there are no older entries. The position is valid
+    /// on every server.
     pub next: Option<Key>,
     /// False while the server may lack entries from servers that it can't reach.
     pub is_complete: bool,
 }
 
-/// One action.
+/// The record of one action in the audit log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct AuditEntry {
-    /// The same on every server.
+    /// The entry's ID, which is the same on every server.
     pub id: String,
-    /// When it happened, in Unix milliseconds.
+    /// When the action happened, in Unix milliseconds.
     pub at_ms: u64,
-    /// An [`AuditAction::code`].
+    /// What was done, as an [`AuditAction::code`] such as `user-banned`. A newer server may send a
+    /// code that this version doesn't know.
     pub action: String,
-    /// Who did it, or `None` for a server operator.
+    /// The user who acted, or `None` for a server operator.
     pub actor: Option<AuditUser>,
-    /// To whom.
+    /// The user who was acted on. `None` if the action has no target, or the entry is redacted.
     pub target: Option<AuditUser>,
-    /// The name of the room.
+    /// The room's name. `None` if the action has no room, or the entry is redacted.
     pub room: Option<String>,
-    /// A reason, a new value, a server's name or an ID. It may be empty, and is not translated.
+    /// Depending on the action: a reason, a new value, a server's name or an ID. The text may be
+    /// empty, and is not translated.
     pub detail: String,
-    /// When the ban, suspension or invitation ends, in Unix milliseconds.
+    /// If the action is a ban, suspension or invitation that expires: when, in Unix milliseconds.
     pub until_ms: Option<u64>,
 }
 
-/// A user in an entry.
+/// The actor or the target of an entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct AuditUser {
@@ -75,34 +85,42 @@ pub struct AuditUser {
 }
 
 impl AuditEntry {
-    /// Its category, unless its action is from a newer version.
+    /// The action's category, or `None` if this version doesn't know the action.
     pub fn category(&self) -> Option<AuditCategory> {
         AuditAction::from_code(&self.action).map(AuditAction::category)
     }
 
-    /// Who did what to whom, without the times and the detail.
+    /// A sentence that says who did what to whom. It leaves out the times and the `detail`.
     pub fn to_text(&self) -> Text {
         let actor: Text = match &self.actor {
             Some(user) => user.nick.as_str().into(),
             None => text!("audit-operator", "A server operator"),
         };
-        let target = self.target.as_ref().map_or("", |user| user.nick.as_str());
-        let room = self.room.as_ref().map(|name| format!("#{name}")).unwrap_or_default();
+        let target_nick = self.target.as_ref().map_or("", |user| user.nick.as_str());
+        let room_label = self.room.as_ref().map(|name| format!("#{name}")).unwrap_or_default();
+
         let Some(action) = AuditAction::from_code(&self.action) else {
-            return format!("{actor}: {} {target} {room}", self.action).trim_end().into();
+            // There is no sentence for an action from a newer version, so show its code.
+            let fallback = format!("{actor}: {} {target_nick} {room_label}", self.action);
+            return fallback.trim_end().into();
         };
 
-        // The owner is not told the rest of what happened in other users' private rooms.
-        let target =
-            if target.is_empty() { text!("audit-someone", "someone") } else { target.into() };
-        let room = if room.is_empty() {
+        // A redacted entry lacks its target and its room, so general words stand in for them.
+        let target = if target_nick.is_empty() {
+            text!("audit-someone", "someone")
+        } else {
+            target_nick.into()
+        };
+        let room = if room_label.is_empty() {
             text!("audit-private-room", "a private room")
         } else {
-            room.into()
+            room_label.into()
         };
-        let code = format!("audit-{}", action.code());
+
+        // The template is the action's English sentence. It uses only the arguments that it needs.
+        let translation_code = format!("audit-{}", action.code());
         Text::new(
-            &code,
+            &translation_code,
             action.template(),
             &[("actor", &actor), ("target", &target), ("room", &room)],
         )
