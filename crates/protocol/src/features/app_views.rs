@@ -1,6 +1,17 @@
-//! The blocks, modals, shortcuts and App Homes of apps, and the rooms that apps create.
+//! The interactive parts of apps, which follow Slack's, and the rooms that apps create. The basics
+//! of apps are in [`super::apps`].
 //!
-//! No server stores a view. The client holds it, and sends it back with the servers' seal when its user acts on it.
+//! - A *layout* is a list of *blocks*. Blocks can have *controls*, such as menus and text fields.
+//! - A *view* is a layout that an app shows to one user: as a private reply, in a dialog (a
+//!   *modal*), or on the app's own page (its *App Home*). Modals can be stacked. A *form* is a
+//!   modal that the user can submit.
+//! - A *shortcut* is a menu item that runs an app, by itself or on a message.
+//! - A *trigger* identifies one action of a user, so that the app's answer can refer to it.
+//!
+//! An app sends [`ShowView`], and the user's client receives an [`AppView`]. No server stores the
+//! view. Instead, a server *seals* (signs) it, and the client sends it back in [`UseControl`] when
+//! its user acts on it. Any server can then verify the seal, check the input against the layout,
+//! and pass a [`ControlInput`] to the app. The app answers a submitted form with [`AnswerForm`].
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -13,26 +24,27 @@ use crate::types::message::MessageRef;
 
 /// The first version of the client protocol with views.
 pub const VIEWS_SINCE: u16 = 7;
-/// The most bytes of an encoded view. It leaves space in a request for the user's input.
+/// The maximum size of an encoded view. A [`UseControl`] must have space for both the view and the
+/// user's input.
 pub const VIEW_BYTES_MAX: usize = 36 << 10;
-/// The most bytes that a user can enter in one view.
+/// The maximum encoded size of all that a user enters in one view.
 pub const INPUT_BYTES_MAX: usize = 24 << 10;
-/// The most modals on top of each other, as in Slack.
+/// The maximum number of stacked modals, as in Slack.
 pub const MODALS_MAX: usize = 3;
 /// For how long after a user's action the app can open a modal.
 pub const TRIGGER_MS: u64 = 10_000;
-/// The most shortcuts of an app.
+/// The maximum number of shortcuts per app.
 pub const SHORTCUTS_MAX: usize = 10;
-/// The longest name or callback ID of a shortcut, and the longest status.
+/// The maximum length of a shortcut's name, of its callback ID, and of a [`SetAppStatus`] text.
 pub const LABEL_BYTES_MAX: usize = 255;
 
-/// Where users can start something in an app, besides its commands.
+/// An app's App Home and shortcuts: the ways in which users can start it, besides its commands.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct AppSurfaces {
-    /// Whether it has an App Home.
+    /// Whether the app has an App Home.
     pub has_home: bool,
-    /// Its shortcuts.
+    /// The app's shortcuts.
     pub shortcuts: Vec<Shortcut>,
 }
 
@@ -49,20 +61,21 @@ pub struct Shortcut {
     pub is_for_message: bool,
 }
 
-/// Blocks that an app shows to one user.
+/// A view that an app shows to one user.
 ///
-/// Show it if it belongs to a private reply that you have, to the App Home that is open, or to your own trigger or modal.
+/// A client shows it only if it belongs to a private reply that the client has, to the App Home
+/// that is open, or to one of the client's own triggers or open modals.
 #[update(154)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct AppView {
     /// The app.
     pub app: AccountId,
-    /// Its nickname.
+    /// The app's nickname.
     pub nick: String,
-    /// What it shows.
+    /// What the view shows, and where.
     pub content: ViewContent,
-    /// The servers' signature, which any use of it needs.
+    /// The servers' signature of the view. [`UseControl`] is refused without it.
     pub seal: u128,
 }
 
@@ -70,15 +83,16 @@ pub struct AppView {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ViewContent {
-    /// The conversation in which the user must be able to post to use it.
+    /// The conversation that the view belongs to. The user must be able to post there to use the
+    /// view's controls.
     pub room: RoomId,
-    /// Where it is shown.
+    /// Where the view is shown.
     pub place: ViewPlace,
-    /// It never replaces a view with a greater number.
+    /// The view's version. A view replaces only a view with a lower version.
     pub version: u64,
-    /// It only replaces the view with this number, if there is one.
+    /// If set, the view replaces only a view that has exactly this version.
     pub replaces: Option<u64>,
-    /// Its blocks.
+    /// The view's blocks.
     pub layout: Layout,
 }
 
@@ -94,29 +108,31 @@ pub enum ViewPlace {
     Modal(Modal),
 }
 
-/// What surrounds a modal's blocks.
+/// A modal's ID, title, buttons and behaviour: everything except its blocks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Modal {
-    /// It stays the same in updates.
+    /// The modal's ID, which stays the same when the app updates the modal.
     pub id: Mid,
-    /// The number of the trigger that it answers. `None` in an update.
+    /// The [`Trigger::id`] of the action that opens the modal, or `None` if the app is updating a
+    /// modal that is already open.
     pub trigger: Option<u64>,
-    /// Whether it goes on top of the open modals, instead of replacing them.
+    /// Whether the modal goes on top of the open modals, instead of replacing them.
     pub is_pushed: bool,
-    /// Its heading.
+    /// The heading.
     pub title: String,
-    /// The label of its button for submitting. Without one, it can only be closed.
+    /// The label of the submit button. If it is empty, the modal can only be closed.
     pub submit: String,
-    /// The label of its button for closing, or empty.
+    /// The label of the close button. It may be empty.
     pub close: String,
-    /// Whether the app is told when it is closed.
+    /// Whether the app is told when the user closes the modal.
     pub reports_closing: bool,
-    /// Whether closing it also closes those below it.
+    /// Whether closing the modal also closes the modals below it.
     pub closes_all: bool,
 }
 
-/// Shows a view to a user, on the devices that are connected. It is never stored.
+/// Shows an app's view to a user, on those of their devices that are connected. The view is never
+/// stored.
 ///
 /// - Response: `Done`.
 #[request(230, Reads)]
@@ -129,32 +145,36 @@ pub struct ShowView {
     pub content: ViewContent,
 }
 
-/// Uses a control, or submits or closes a modal. It is never stored.
+/// Tells an app that the user has used a control, or has submitted or closed a modal. The input is
+/// never stored.
 ///
-/// - Response: `Done`, and later `InteractionHandled` (124), or `FormAnswered` (155) for a submission.
+/// - Response: `Done`, and later `InteractionHandled` (124), or `FormAnswered` (155) for a
+///   submission.
 #[request(231, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct UseControl {
-    /// Where and until when it can run.
+    /// The action's ID, server and deadline.
     pub trigger: Trigger,
-    /// What has the controls.
+    /// The message or view that has the controls.
     pub source: ControlSource,
     /// What the user did.
     pub gesture: Gesture,
-    /// The values of each control, in their order.
+    /// The current values of every control, in the order of the layout. One control can have
+    /// several values.
     pub values: Vec<Vec<String>>,
-    /// The IDs of the modals below this one, from the bottom.
+    /// If the source is a modal: the IDs of the modals below it, lowest first.
     pub below: Vec<Mid>,
 }
 
-/// What has controls.
+/// The message or view whose controls a user has used.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ControlSource {
-    /// A message, with the edit that the user saw.
+    /// A message, and the ID of the latest edit that the user saw, if any. The request is refused
+    /// if the message has been edited since.
     Message(Identity, Option<Mid>),
-    /// A view, as it arrived.
+    /// A view, exactly as the client received it, so that its seal is valid.
     View(Box<AppView>),
 }
 
@@ -174,50 +194,52 @@ pub enum Gesture {
     CloseAll,
 }
 
-/// A [`UseControl`] that a server has checked.
+/// What an app receives for a [`UseControl`], once a server has checked the request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ControlInput {
-    /// What has the controls.
+    /// The message or view that has the controls.
     pub origin: ControlOrigin,
-    /// Its blocks.
+    /// The blocks of that message or view.
     pub layout: Layout,
     /// What the user did.
     pub gesture: Gesture,
-    /// The values of each control.
+    /// The current values of every control, in the order of the layout.
     pub values: Vec<Vec<String>>,
-    /// The IDs of the modals below it.
+    /// If the origin is a modal: the IDs of the modals below it, lowest first.
     pub below: Vec<Mid>,
 }
 
-/// Where a [`ControlInput`] comes from.
+/// The message or view that a [`ControlInput`] comes from. It is what remains of a
+/// [`ControlSource`] after the server's checks.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ControlOrigin {
     /// A message.
     Message(MessageRef),
-    /// A view, with its version.
+    /// A view: where it is shown, and its [`ViewContent::version`].
     View(ViewPlace, u64),
 }
 
-/// Runs an app's shortcut, or tells it that its App Home was opened. It is never stored.
+/// Runs an app's shortcut, or tells the app that the user has opened its App Home. The request is
+/// never stored.
 ///
 /// - Response: `Done`, and later `InteractionHandled` (124) for a shortcut.
 #[request(232, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct UseShortcut {
-    /// Where and until when it can run.
+    /// The action's ID, server and deadline.
     pub trigger: Trigger,
     /// The app.
     pub app: AccountId,
-    /// The shortcut's callback ID, or `None` for the App Home.
+    /// The shortcut's [`Shortcut::callback_id`], or `None` for the App Home.
     pub callback_id: Option<String>,
-    /// The message of a message shortcut.
+    /// The message on which the shortcut runs, if the user chose it from a message's menu.
     pub message: Option<Identity>,
 }
 
-/// Answers a user's submission of a modal.
+/// Sends an app's answer to a user who has submitted a modal.
 ///
 /// - Response: `Done`.
 #[request(233, Reads)]
@@ -226,20 +248,20 @@ pub struct UseShortcut {
 pub struct AnswerForm {
     /// The user.
     pub user: AccountId,
-    /// The number of the submission's trigger.
+    /// The [`Trigger::id`] of the submission.
     pub id: u64,
     /// What happens to the modal.
     pub outcome: FormOutcome,
 }
 
-/// An app has answered the submission of a modal.
+/// Tells a user how an app has answered the modal that they submitted.
 #[update(155)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct FormAnswered {
     /// The app.
     pub app: AccountId,
-    /// The number of the submission's trigger.
+    /// The [`Trigger::id`] of the submission.
     pub id: u64,
     /// What happens to the modal.
     pub outcome: FormOutcome,
@@ -249,17 +271,18 @@ pub struct FormAnswered {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum FormOutcome {
-    /// It closes.
+    /// The modal closes.
     Close,
-    /// It closes with all below it.
+    /// The modal closes, and so do all modals below it.
     CloseAll,
-    /// It stays, with these errors by block ID.
+    /// The modal stays open. Each pair is a block's ID and the error to show at that block.
     Stay(Vec<(String, String)>),
-    /// It stays, because the app's answer can't be shown.
+    /// The modal stays open, because the app's answer can't be shown.
     Unreadable,
 }
 
-/// Says what an app is doing in a conversation, like typing. It ends with the app's next message, or with an empty text.
+/// Shows what an app is doing in a conversation, in the manner of a typing indicator. The status
+/// ends with the app's next message, or when the app sets an empty text.
 ///
 /// - Response: `Done`.
 #[request(234, Reads)]
@@ -272,20 +295,21 @@ pub struct SetAppStatus {
     pub text: String,
 }
 
-/// Creates a room for an app. Its responsible user joins as the founder, and the app as a member.
+/// Creates a room for the requesting app. The administrator who is responsible for the app joins as
+/// the founder, and the app as a member.
 ///
 /// - Response: `Done`.
 #[request(235, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CreateAppRoom {
-    /// Its name.
+    /// The room's name.
     pub name: String,
-    /// Whether only members can read it.
+    /// Whether only members can read the room.
     pub is_private: bool,
 }
 
-/// Adds a user to a room that the app has created, or pins a message there.
+/// Adds a user to a room that the requesting app has created, or pins or unpins a message there.
 ///
 /// - Response: `Done`.
 #[request(236, Changes, follows_messages)]
@@ -308,6 +332,6 @@ pub enum AppRoomChange {
     Pin(MessageRef),
     /// Unpins a message.
     Unpin(MessageRef),
-    /// Changes nothing, and is refused if adding this user would be.
+    /// Only checks that this user could be added. The request is refused if they could not.
     CheckUser(AccountId),
 }

@@ -1,8 +1,20 @@
-//! The requests and updates of apps. An app is an account that a program uses through a
-//! Slack-compatible API. It can have slash commands and post buttons.
+//! The requests and updates of apps. An *app* is an account that a program uses through a
+//! Slack-compatible API. It can have slash commands and post buttons. Its blocks, modals, shortcuts
+//! and App Home are explained in [`super::app_views`]. The requests here have three kinds of
+//! sender:
 //!
-//! An *interaction* is something that a user does with an app, such as a command or a click. It is
-//! delivered over the app's socket, or to its request URL if it has no socket.
+//! - Administrators create and manage apps. An app's creator is its *responsible user*.
+//! - Users start *interactions*, such as a command or a click. Each has a [`Trigger`], which
+//!   identifies it and limits its life.
+//! - The Slack-compatible API sends requests in an app's name, to post, to answer interactions and
+//!   to save the app's state.
+//!
+//! An [`Interaction`] reaches its app over the app's *socket*, the WebSocket on which the program
+//! receives events. Without an open socket, it is posted to the app's *request URL*. The app
+//! acknowledges the interaction, and may answer with a *private reply*, which only that user sees.
+//!
+//! Some types end with a field that older releases lack. Such a field is not encoded if it is
+//! empty, and `trailing` decodes a missing one as empty.
 
 use std::collections::BTreeSet;
 
@@ -23,33 +35,35 @@ use crate::wire::session::Target;
 
 /// The first version of the client protocol with apps.
 pub const APPS_SINCE: u16 = 6;
-/// The most apps in a chat.
+/// The maximum number of apps in a chat.
 pub const APPS_MAX: usize = 200;
-/// The most commands of an app.
+/// The maximum number of commands per app.
 pub const COMMANDS_MAX: usize = 50;
-/// The longest command, without its slash.
+/// The maximum length of a command, without its slash.
 pub const COMMAND_BYTES_MAX: usize = 32;
-/// The longest request URL.
+/// The maximum length of a request URL.
 pub const URL_BYTES_MAX: usize = 1024;
-/// The longest cursor or refusal that an app's state holds.
+/// The maximum length of [`AppSocket::cursor`] and of [`NoteAppRefusal::text`].
 pub const STATE_BYTES_MAX: usize = 5000;
-/// For how long a command or a click can reach its app.
+/// The time within which an interaction must reach its app. After that, it is dropped.
 pub const INTERACTION_MS: u64 = 3000;
-/// What the token for an app's requests starts with.
+/// The prefix of the token with which an app calls the API.
 pub const BOT_TOKEN_PREFIX: &str = "xoxb-";
-/// What the token for an app's socket starts with. Both tokens have the same permissions.
+/// The prefix of the token with which an app opens its socket. The two tokens have the same
+/// permissions.
 pub const APP_TOKEN_PREFIX: &str = "xapp-";
 
-/// How users reach an app.
+/// An app's configuration: the ways in which users can reach it.
 #[derive(Clone, Debug, Hash, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AppSetup {
-    /// Its commands, in lower case and without the slash.
+    /// The app's commands, in lower case and without the slash.
     pub commands: Vec<String>,
-    /// Where commands and clicks are sent while it has no socket. It may be empty.
+    /// The request URL, to which interactions are sent while the app has no open socket. It may be
+    /// empty.
     pub url: String,
-    /// Its App Home and its shortcuts. A change without them leaves them as they are. Servers before minor version 7
-    /// refuse a request that has them.
+    /// The app's App Home and shortcuts. In a [`ChangeApp`], `None` leaves them as they are.
+    /// Servers before minor version 7 refuse a request in which this is `Some`.
     #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Option::is_none")]
     pub surfaces: Option<AppSurfaces>,
 }
@@ -61,13 +75,13 @@ pub struct AppSetup {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CreateApp {
-    /// Its nickname.
+    /// The app's nickname.
     pub name: String,
-    /// Its commands and URL.
+    /// The app's configuration.
     pub setup: AppSetup,
 }
 
-/// Replaces an app's commands and URL.
+/// Replaces an app's configuration, such as its commands and its request URL.
 ///
 /// - Response: `Done`.
 #[request(183, Changes)]
@@ -76,11 +90,11 @@ pub struct CreateApp {
 pub struct ChangeApp {
     /// The app.
     pub app: AccountId,
-    /// Its commands and URL.
+    /// The new configuration.
     pub setup: AppSetup,
 }
 
-/// Ends an app's tokens and signing secret, and makes new ones.
+/// Revokes an app's tokens and signing secret, and makes new ones.
 ///
 /// - Response: `AppCredentials` (122), then `Done`.
 #[request(184, Changes, response = AppCredentials)]
@@ -110,49 +124,50 @@ pub struct RemoveApp {
 #[non_exhaustive]
 pub struct ListApps {}
 
-/// Identifies a command or a click and limits its life, so that it never runs late or twice.
+/// Identifies an interaction and limits its life, so that it never runs late or twice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct Trigger {
-    /// The number that the client gave the command or click.
+    /// The number that the client gave the interaction. The app's answers refer to it.
     pub id: u64,
-    /// The server that it is sent to. Others refuse it.
+    /// The only server that may accept the interaction. Another server would not know whether it
+    /// has already run.
     pub server: ServerName,
-    /// The cluster's time after which it is dropped.
+    /// The cluster time, in Unix milliseconds, after which the interaction is dropped.
     pub deadline_ms: u64,
 }
 
-/// Sends a command to an app. It is never stored.
+/// Sends a user's slash command to an app. The command is never stored.
 ///
 /// - Response: `Done`, and later `InteractionHandled` (124) if the app has acknowledged it.
 #[request(187, Reads, follows_messages)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct UseCommand {
-    /// Where and until when it can run.
+    /// The interaction's ID, server and deadline.
     pub trigger: Trigger,
     /// The app.
     pub app: AccountId,
-    /// The conversation.
+    /// The conversation in which the user typed the command.
     pub room: RoomId,
     /// The command, without the slash.
     pub command: String,
-    /// What follows it.
+    /// The text after the command.
     pub text: String,
 }
 
-/// Clicks a button. It is never stored.
+/// Tells an app that the user has clicked one of its buttons. The click is never stored.
 ///
 /// - Response: `Done`, and later `InteractionHandled` (124) if the app has acknowledged it.
 #[request(188, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ClickButton {
-    /// Where and until when it can run.
+    /// The interaction's ID, server and deadline.
     pub trigger: Trigger,
-    /// What has the button.
+    /// The message or private reply that has the button.
     pub source: ButtonSource,
-    /// Its position there.
+    /// The button's index among the buttons of the source.
     pub index: u8,
 }
 
@@ -160,37 +175,40 @@ pub struct ClickButton {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ButtonSource {
-    /// A message, with the edit that the user saw.
+    /// A message, and the ID of the latest edit that the user saw, if any. The click is refused if
+    /// the message has been edited since.
     Message(Identity, Option<Mid>),
-    /// A private reply, as it arrived.
+    /// A private reply, exactly as the client received it, so that its [`PrivateReply::seal`] is
+    /// valid.
     Private(Box<PrivateReply>),
 }
 
-/// Sends an app's message, like `SendMessage`. The request's ID for the change is the message's ID.
+/// Sends an app's message. It is like `SendMessage`, but the message can have buttons and blocks.
+/// The request's `mid` becomes the message's ID, by which servers recognize a retry.
 ///
 /// - Response: `Sent`.
 #[request(189, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct SendAsApp {
-    /// The recipient.
+    /// The room or user that receives the message.
     pub to: Target,
     /// The text.
     pub text: String,
-    /// What it replies to.
+    /// The message that this one replies to, if any.
     pub reply: Option<Reply>,
-    /// Whether a reply stays in its thread.
+    /// Whether a reply appears only in its thread, and not in the room's timeline.
     pub is_thread_only: bool,
-    /// Its buttons.
+    /// The message's buttons.
     pub buttons: Vec<Button>,
-    /// Its blocks.
+    /// The message's blocks, if it has any.
     #[doc(hidden)]
     #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Option::is_none")]
     pub layout: Option<Layout>,
 }
 
 impl SendAsApp {
-    /// Creates it without blocks.
+    /// Creates the request for a message without blocks.
     pub const fn new(
         to: Target,
         text: String,
@@ -211,11 +229,12 @@ impl SendAsApp {
 pub struct EditAsApp {
     /// The message.
     pub message: Identity,
-    /// The text.
+    /// The new text.
     pub text: String,
-    /// Its buttons.
+    /// The new buttons.
     pub buttons: Vec<Button>,
-    /// Its blocks, and whether it continues a streamed answer.
+    /// The new blocks, and whether the edit continues an answer that the app is streaming. Such an
+    /// edit doesn't mark the message as edited.
     #[doc(hidden)]
     #[serde(
         deserialize_with = "crate::types::trailing",
@@ -225,13 +244,14 @@ pub struct EditAsApp {
 }
 
 impl EditAsApp {
-    /// Creates it without blocks.
+    /// Creates the request for an edit without blocks.
     pub const fn new(message: Identity, text: String, buttons: Vec<Button>) -> Self {
         Self { message, text, buttons, extensions: Extensions::NONE }
     }
 }
 
-/// Shows a text of an app to one user, on the devices that are connected. It is never stored.
+/// Shows an app's text to one user, on those of their devices that are connected. The text is never
+/// stored.
 ///
 /// - Response: `Done`.
 #[request(191, Reads)]
@@ -242,15 +262,16 @@ pub struct ReplyPrivately {
     pub user: AccountId,
     /// The conversation.
     pub room: RoomId,
-    /// It replaces an earlier reply with this ID.
+    /// The reply's ID. The reply replaces any earlier one with the same ID.
     pub id: Mid,
-    /// The text. If it is empty, the earlier reply is removed.
+    /// The text. An empty text removes the earlier reply with the same ID.
     pub text: String,
-    /// Its buttons.
+    /// The reply's buttons.
     pub buttons: Vec<Button>,
 }
 
-/// Tells a user that the app has got their command or click.
+/// Tells a user that the requesting app has received their interaction, such as a command or a
+/// click.
 ///
 /// - Response: `Done`.
 #[request(192, Reads)]
@@ -259,11 +280,12 @@ pub struct ReplyPrivately {
 pub struct AcknowledgeInteraction {
     /// The user.
     pub user: AccountId,
-    /// The number of its trigger.
+    /// The [`Trigger::id`] of the interaction.
     pub id: u64,
 }
 
-/// Records how far an app's socket has got. It is ignored if another socket has taken over since.
+/// Saves the state of an app's socket, so that the app can resume its events on any server. The
+/// request is ignored if another socket has taken over in the meantime.
 ///
 /// - Response: `Done`.
 #[request(193, Reads)]
@@ -272,17 +294,17 @@ pub struct AcknowledgeInteraction {
 pub struct SaveAppSocket {
     /// The new state.
     pub socket: AppSocket,
-    /// Whether it replaces any other socket.
+    /// Whether this is a new socket, which replaces the app's previous one.
     pub takes_over: bool,
 }
 
-/// The socket that gets an app's events.
+/// The saved state of the socket on which an app receives events.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AppSocket {
-    /// A random number.
+    /// A random number that identifies the socket.
     pub id: u64,
-    /// Whether it was open when this was saved.
+    /// Whether the socket was open when this state was saved.
     pub is_open: bool,
     /// The ID of the last event that the app has received.
     pub cursor: String,
@@ -290,64 +312,64 @@ pub struct AppSocket {
     pub missed: u64,
 }
 
-/// Records why an app's request was refused, for administrators.
+/// Records why an app's latest API call was refused, so that administrators can see it.
 ///
 /// - Response: `Done`.
 #[request(194, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct NoteAppRefusal {
-    /// The method and the error.
+    /// The name of the API method, and the error.
     pub text: String,
 }
 
-/// An app's secrets. They are never shown again.
+/// An app's new tokens and signing secret. Servers never send them to the user again.
 #[update(122)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct AppCredentials {
     /// The app.
     pub app: AccountId,
-    /// The address of the Web API.
+    /// The address of the Slack-compatible API.
     pub api_url: String,
-    /// The token for its requests.
+    /// The token with which the app calls the API.
     pub bot_token: Secret,
-    /// The token for its socket.
+    /// The token with which the app opens its socket.
     pub app_token: Secret,
-    /// The key with which requests to its URL are signed.
+    /// The key with which servers sign what they post to the app's request URL.
     pub signing_secret: Secret,
 }
 
-/// The apps, by name.
+/// The chat's apps, sorted by name: the response to [`ListApps`].
 #[update(123)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AppList {
     /// The apps.
     pub apps: Vec<AppInfo>,
-    /// The App Homes and shortcuts of those that have any.
+    /// The App Home and the shortcuts of each app that has any, with the app's account.
     #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Vec::is_empty")]
     pub surfaces: Vec<(AccountId, AppSurfaces)>,
 }
 
 impl AppList {
-    /// Creates it without App Homes and shortcuts.
+    /// Creates a list without App Homes or shortcuts.
     pub const fn new(apps: Vec<AppInfo>) -> Self {
         Self { apps, surfaces: Vec::new() }
     }
 }
 
-/// An app.
+/// An app's entry in an [`AppList`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct AppInfo {
-    /// The app.
+    /// The app's account.
     pub app: AccountId,
-    /// Its nickname.
+    /// The app's nickname.
     pub name: String,
-    /// Its commands.
+    /// The app's commands, without the slash.
     pub commands: Vec<String>,
-    /// What only administrators see.
+    /// The details, or `None` if the requester is not an administrator.
     pub details: Option<AppDetails>,
 }
 
@@ -355,70 +377,71 @@ pub struct AppInfo {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AppDetails {
-    /// The name of the user who created it.
+    /// The nickname of the responsible user.
     pub responsible: String,
-    /// Whether that is the requester.
+    /// Whether the requester is the responsible user.
     pub is_own: bool,
-    /// Its request URL, if it is their own.
+    /// The request URL. It may contain a secret, so it is empty unless `is_own` is true.
     pub url: String,
-    /// Whether it is paused, because that user is not active.
+    /// Whether the app is paused, because its responsible user's account is not active.
     pub is_paused: bool,
-    /// Whether it has a socket that this server can reach.
+    /// Whether the app has a socket that the answering server can reach.
     pub is_connected: bool,
     /// How many events were too old to be delivered.
     pub missed: u64,
-    /// When it was last refused, in Unix milliseconds, and why.
+    /// When one of the app's API calls was last refused, in Unix milliseconds, and why.
     pub refusal: Option<(u64, String)>,
 }
 
-/// An app has acknowledged a command or a click.
+/// Tells a user that an app has acknowledged their interaction, such as a command or a click.
 #[update(124)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct InteractionHandled {
-    /// The number of its trigger.
+    /// The [`Trigger::id`] of the interaction.
     pub id: u64,
 }
 
-/// A text of an app that only this user sees.
+/// An app's text that only one user sees.
 ///
-/// Show it in its conversation, instead of any with the same app and ID.
+/// A client shows it in its conversation, in place of any earlier reply with the same app and ID.
 #[update(125)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct PrivateReply {
     /// The app.
     pub app: AccountId,
-    /// Its nickname.
+    /// The app's nickname.
     pub nick: String,
     /// The conversation.
     pub room: RoomId,
-    /// Its ID.
+    /// The reply's ID.
     pub id: Mid,
-    /// The text. If it is empty, remove the earlier one.
+    /// The text. If it is empty, the client only removes the earlier reply.
     pub text: String,
-    /// Its buttons.
+    /// The reply's buttons.
     pub buttons: Vec<Button>,
-    /// The servers' signature, which a click needs.
+    /// The servers' signature of the reply. No server stores the reply, so a click sends it back,
+    /// and the seal proves that it is genuine.
     pub seal: u128,
 }
 
-/// A command or a click, for an app's event stream.
+/// A user's interaction, such as a command or a click, as it is delivered to the app.
 #[update(126)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct Interaction {
-    /// The number of its trigger.
+    /// The [`Trigger::id`] of the interaction.
     pub id: u64,
-    /// The cluster's time after which it must be dropped.
+    /// The cluster time, in Unix milliseconds, after which the interaction must be dropped.
     pub deadline_ms: u64,
-    /// The socket that is to handle it.
+    /// The [`AppSocket::id`] of the socket that should deliver the interaction.
     pub socket: u64,
-    /// Who did it.
+    /// The user who started the interaction.
     pub user: AccountId,
     /// The conversation.
     pub room: RoomId,
-    /// What they did.
+    /// What the user did.
     pub input: InteractionInput,
 }
 
@@ -426,15 +449,16 @@ pub struct Interaction {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum InteractionInput {
-    /// They sent this command, and the text after it.
+    /// They sent a command. The fields are the command without its slash, and the text after it.
     Command(String, String),
     /// They clicked a button of a message.
     Click(MessageRef, Button),
     /// They clicked a button of the private reply with this ID.
     PrivateClick(Mid, Button),
-    /// They used a control of some blocks, or submitted or closed a form.
+    /// They used a control, such as a menu, or submitted or closed a modal.
     Control(Box<ControlInput>),
-    /// They ran the shortcut with this callback ID, on a message or by itself.
+    /// They ran a shortcut. The fields are its callback ID, and the message on which it ran, if
+    /// any.
     Shortcut(String, Option<MessageRef>),
     /// They opened the App Home.
     HomeOpened,
@@ -446,18 +470,20 @@ impl AppSetup {
         Self { commands, url, surfaces: None }
     }
 
-    /// Reads commands as people type them: with or without slashes, and separated by spaces or commas.
+    /// Builds a setup from what a user typed. The commands may have slashes, and are separated by
+    /// spaces or commas. In the result, they are sorted and have no duplicates.
     pub fn parse(commands: &str, url: &str) -> Self {
         let words =
             commands.split(|c: char| c == ',' || c.is_whitespace()).filter(|word| !word.is_empty());
-        let commands: BTreeSet<_> =
+        let sorted_commands: BTreeSet<_> =
             words.map(|word| word.trim_start_matches('/').to_lowercase()).collect();
-        Self::new(commands.into_iter().collect(), url.trim().to_owned())
+        Self::new(sorted_commands.into_iter().collect(), url.trim().to_owned())
     }
 }
 
 impl AppCredentials {
-    /// The variables that Slack's libraries read, as `NAME=value` on a line each.
+    /// The credentials as the environment variables that Slack's libraries read, with one
+    /// `NAME=value` on each line.
     pub fn environment(&self) -> String {
         let [bot, app, signing] =
             [&self.bot_token, &self.app_token, &self.signing_secret].map(Secret::reveal);

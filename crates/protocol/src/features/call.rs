@@ -1,4 +1,12 @@
-//! Calls. A conversation has at most one, and who is in it is not stored.
+//! Voice and video calls. A conversation has at most one call at a time. Servers don't store who is
+//! in it.
+//!
+//! These requests only control a call. Its audio and video travel over a separate WebRTC *media
+//! connection* between the client and its server, and a session has at most one.
+//!
+//! To open a media connection, the client sends an SDP *offer* in [`JoinCall`] or [`TestCall`]. The
+//! server's SDP *answer* follows later in [`CallConnection`]. The client numbers its *attempts* to
+//! connect, so that it can tell which offer an answer belongs to.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -14,7 +22,8 @@ use crate::types::id::{AccountId, RoomId};
 #[non_exhaustive]
 pub struct WatchCalls {}
 
-/// Joins or starts the call in a room or an existing direct conversation. It replaces the session's media connection.
+/// Joins or starts the call in a room or an existing direct conversation. The new media connection
+/// replaces any that the session has.
 ///
 /// - Response: `Done`, and later `CallConnection` (120).
 #[request(177, Reads, follows_messages)]
@@ -23,41 +32,45 @@ pub struct WatchCalls {}
 pub struct JoinCall {
     /// The conversation.
     pub room: RoomId,
-    /// A random number that stays the same until the user leaves.
+    /// A random number that identifies this device until the user leaves the call. It stays the
+    /// same when the device reconnects.
     pub device: u32,
-    /// When the call started, if this device was in it before it lost its connection.
+    /// If the device is rejoining after a lost connection: when the call started, in Unix
+    /// milliseconds. Otherwise `None`.
     pub resumes_ms: Option<u64>,
-    /// What the user sends. It is ignored if they can't post.
+    /// Which media the user sends. This is ignored if they can't post in the conversation.
     pub sending: Sending,
-    /// The client's number for this connection.
+    /// The client's number for this attempt to connect. [`CallConnection`] repeats it.
     pub attempt: u32,
     /// The SDP offer.
     pub offer: String,
 }
 
-/// Opens a media connection that only echoes its voice. It replaces the session's media connection.
+/// Opens a media connection that only echoes the user's voice back to them. It replaces any media
+/// connection that the session has.
 ///
 /// - Response: `Done`, and later `CallConnection` (120).
 #[request(178, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct TestCall {
-    /// The client's number for this connection.
+    /// The client's number for this attempt to connect. [`CallConnection`] repeats it.
     pub attempt: u32,
     /// The SDP offer.
     pub offer: String,
 }
 
-/// Changes what the session sends and views in its call, if it is in one.
+/// Changes which media the session sends and receives. It does nothing if the session is not in a
+/// call.
 ///
 /// - Response: `Done`.
 #[request(179, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct UpdateCall {
-    /// What the user sends. It is ignored if they can't post.
+    /// Which media the user sends. This is ignored if they can't post in the conversation.
     pub sending: Sending,
-    /// What they receive besides voices.
+    /// Whose screen and cameras the user receives.
     pub viewing: Viewing,
 }
 
@@ -69,7 +82,7 @@ pub struct UpdateCall {
 #[non_exhaustive]
 pub struct LeaveCall {}
 
-/// Declines a call that rings.
+/// Declines a call that is ringing.
 ///
 /// - Response: `Done`. Those who see the call get `CallDeclined` (121).
 #[request(181, Reads)]
@@ -82,28 +95,30 @@ pub struct DeclineCall {
 
 /// Calls that have started, changed or ended.
 ///
-/// Replace each call. One without participants has ended.
+/// Each entry replaces what the client knows of that conversation's call. A call without
+/// participants has ended.
 #[update(119)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CallList {
     /// Whether the chat has calls turned on.
     pub is_enabled: bool,
-    /// Whether all other calls have ended.
+    /// Whether the list has all calls that the session can see, so that any others have ended.
     pub is_complete: bool,
     /// The calls.
     pub calls: Vec<Call>,
 }
 
-/// A conversation's call, as far as this server can reach.
+/// A conversation's call, as far as this server knows it. During a network partition, it may lack
+/// participants on the other side.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct Call {
     /// The conversation.
     pub room: RoomId,
-    /// When it started, in Unix milliseconds.
+    /// When the call started, in Unix milliseconds.
     pub started_ms: u64,
-    /// One for each user.
+    /// The users in the call, each listed once.
     pub participants: Vec<CallParticipant>,
 }
 
@@ -115,34 +130,36 @@ pub struct CallParticipant {
     pub account: AccountId,
     /// Their nickname.
     pub nick: String,
-    /// The RTP contributing source of their voice.
+    /// The RTP contributing source (CSRC) of their voice, by which a client tells who is speaking.
     pub speaker: u32,
-    /// Whether they can post, and so can send anything.
+    /// Whether they can send any media. That needs the permission to post in the conversation.
     pub can_speak: bool,
-    /// What they send.
+    /// Which media they send.
     pub sending: Sending,
-    /// Whether their media connection is lost or not established yet, or their server is out of reach.
+    /// Whether their media connection is lost or not established yet, or their server is out of
+    /// reach.
     pub is_lost: bool,
-    /// Their site if it is not this server's. The main site's name is empty.
+    /// The name of their server's site, or `None` if this server is at the same site. The main
+    /// site's name is the empty string.
     pub site: Option<String>,
-    /// What is left out on the links between their server and this one.
+    /// Which media are dropped between their server and this one, because the links are too slow.
     pub throttle: Throttle,
 }
 
-/// The SDP answer to the session's offer, or the end of its media connection.
+/// The SDP answer to the session's offer, or the news that its media connection has ended.
 #[update(120)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CallConnection {
-    /// The client's number for the connection.
+    /// The `attempt` of the request that opened the connection.
     pub attempt: u32,
-    /// The answer, or why it has ended.
+    /// The SDP answer, or why the connection has ended.
     pub answer: Result<String, CallEnd>,
 }
 
-/// A user has declined a call.
+/// Says that a user has declined a call.
 ///
-/// Stop ringing if it is the session's own user.
+/// If that is the session's own user, the client stops ringing.
 #[update(121)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -153,12 +170,12 @@ pub struct CallDeclined {
     pub account: AccountId,
 }
 
-/// What the server leaves out towards the session's media connection, because that loses packets. A new connection starts with
-/// nothing left out.
+/// Says which media the server has stopped sending to the session, because its media connection
+/// loses packets. A new connection starts unthrottled.
 #[update(153)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CallThrottled {
-    /// What is left out from now on.
+    /// Which media are dropped from now on.
     pub throttle: Throttle,
 }
