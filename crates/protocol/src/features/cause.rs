@@ -1,8 +1,9 @@
 //! The errors that a client must recognise in order to act on them, but that have no error number
-//! of their own.
+//! of their own. For example, a client stops reconnecting if its account was deleted.
 //!
-//! A client recognises such an error by the translation code of its [`Text`]. Servers before 0.3.0
-//! send no codes, and no server sends them with a closed room or in a transfer. In those cases,
+//! An error's [`Text`] has an English sentence, and usually a *code* that selects its translation.
+//! A client recognises a [`Cause`] by that code. But servers before 0.3.0 send no codes, and no
+//! server sends one when it closes a room or interrupts a file transfer. In those cases,
 //! [`Cause::from_english`] compares the English sentence, so the sentences must not be reworded.
 
 use super::account::check_name::NAME_IN_USE;
@@ -13,11 +14,11 @@ use crate::types::token::FOREIGN_TOKEN;
 use crate::types::translatable::Text;
 use crate::wire::transfer::{STORED_AT_SITE, STORED_WITHOUT_MAJORITY};
 
-/// Why a request was refused, a room was closed or a transfer was interrupted.
+/// Why a request was refused, a room was closed or a file transfer was interrupted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Cause {
-    /// Another cluster issued the token.
+    /// The client's token was issued by another cluster.
     ForeignToken,
     /// The account was deleted, but its messages remain.
     AccountDeleted,
@@ -27,11 +28,13 @@ pub enum Cause {
     NameInUse,
     /// The room was deleted.
     RoomDeleted,
-    /// The server has the whole file, and will pass it on to the main site.
+    /// The server has the whole uploaded file. It is at a remote site, and will pass the file on to
+    /// the main site.
     StoredAtSite,
-    /// The server has the whole file, but can't reach a majority.
+    /// The server has the whole uploaded file, but can't reach a majority to replicate it.
     StoredWithoutMajority,
-    /// The chat has lost the login's record. The token works again if a returning site brings it.
+    /// The chat has lost its record of the client's login, for example in a restore from a backup.
+    /// The token works again if a site that was away returns with the record.
     LoginNotRecorded,
 }
 
@@ -54,6 +57,7 @@ impl Cause {
             Self::AccountDeleted => text!("account-deleted", DELETED),
             Self::AccountErased => text!("account-erased", DELETED_WITH_MESSAGES),
             Self::NameInUse => text!("name-in-use", NAME_IN_USE),
+            // These three are sent without a code.
             Self::RoomDeleted => DELETED_REASON.into(),
             Self::StoredAtSite => STORED_AT_SITE.into(),
             Self::StoredWithoutMajority => STORED_WITHOUT_MAJORITY.into(),
@@ -64,7 +68,8 @@ impl Cause {
         }
     }
 
-    /// Recognises a text by its code, or by its English if it has none.
+    /// The cause that a text stands for, or `None` for any other error. A text is recognised by its
+    /// code, or by its English if it has no code.
     pub fn of(text: &Text) -> Option<Self> {
         match text.code() {
             Some(code) => Self::ALL.into_iter().find(|cause| cause.text().code() == Some(code)),
@@ -72,7 +77,7 @@ impl Cause {
         }
     }
 
-    /// Recognises a reason that came without a code.
+    /// The cause whose English sentence is exactly `reason`, if any.
     pub fn from_english(reason: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|cause| cause.text() == reason)
     }
@@ -95,6 +100,7 @@ mod tests {
 
     #[test]
     fn sentences_of_released_servers_are_recognised() {
+        // The sentences are in the order of `Cause::ALL`.
         let released = [
             "the account's token is not of this cluster; remove the identity file or choose another",
             "this account was deleted",

@@ -1,4 +1,20 @@
-//! The durability of changes.
+//! Tells clients whether their changes are replicated, and lets them follow up after a failover.
+//!
+//! A *change* is a request that writes something other than a message, such as a new topic. The
+//! server answers it once it is on one disk, and [`ChangeStatus`] later says that it is replicated.
+//! A client that moves to another server meanwhile asks again with [`WatchChange`].
+//!
+//! A restriction, such as a ban, needs more care. If a client resent its messages to a server that
+//! lacks the ban, the banned user could read them. So a server describes each such restriction to
+//! its client in [`UnreplicatedRestriction`]. After a failover, the client does one of two things:
+//!
+//! - If it has a *sealed* copy of the restriction, which only servers can read, it hands that to
+//!   the new server with [`ResendRestriction`].
+//! - Otherwise it sends [`WatchRestriction`], and holds back the messages that rely on the
+//!   restriction (its [`Dependents`]) until the new server has it.
+//!
+//! A message can address its room by name, even by a former name. The client is therefore told the
+//! names of a restricted room, so that it knows which messages to hold back.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -7,63 +23,69 @@ use crate::types::id::{Mid, RoomId};
 use crate::types::time::Key;
 use crate::wire::session::Level;
 
-/// What to show for a change that is only [`Level::Stored`].
+/// The warning that a client shows for a change that is only [`Level::Stored`].
 pub const STORED_WARNING: &str =
     "Your change is on one server only. It can be lost until a majority of the servers have it.";
 
-/// How far a change has got. A change that needs no other server, or writes nothing, has no status.
+/// Says whether a change is replicated yet. None is sent for a change that needs no other server,
+/// or that writes nothing.
 #[update(62)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ChangeStatus {
     /// The client's ID for the change.
     pub mid: Mid,
-    /// Its last event.
+    /// The key of the last event that the change wrote.
     pub key: Key,
-    /// `None` before the response, and then as for a message that was sent at [`Level::Replicated`].
+    /// How durable the change is. The first status precedes the response, and has `None`.
+    /// [`Level::Replicated`] follows once a majority has the change. If that takes too long, or
+    /// there is no majority, [`Level::Stored`] comes in between.
     pub level: Option<Level>,
 }
 
-/// Asks for the [`ChangeStatus`] of a change that an earlier session made.
+/// Requests the [`ChangeStatus`] of a change that an earlier session made.
 #[request(110, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct WatchChange {
     /// The change's ID.
     pub mid: Mid,
-    /// Its last event.
+    /// The key of the change's last event, from [`ChangeStatus::key`].
     pub key: Key,
 }
 
-/// A watched change is on no server any more, because the only disk that had it was lost.
+/// Says that no server has a watched change any more, because the only disk that had it was lost.
 #[update(161)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ChangeLost {
     /// The change's ID.
     pub mid: Mid,
-    /// Its last event.
+    /// The key of the change's last event.
     pub key: Key,
 }
 
-/// A ban or another restriction that is not replicated yet, and that the account made or its message relies on. A
-/// [`ChangeStatus`] with the same key follows once it is replicated.
+/// Describes a restriction, such as a ban, that is not replicated yet. A client receives this if
+/// its user made the restriction, or if one of its messages relies on it. A [`ChangeStatus`] with
+/// the same key follows once the restriction is replicated.
 #[update(162)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct UnreplicatedRestriction {
-    /// Its event.
+    /// The key of the restriction's event.
     pub key: Key,
-    /// The messages that must not be sent to a server that lacks it.
+    /// The messages that must not be sent to a server that lacks the restriction.
     pub dependents: Dependents,
-    /// What to send in [`ResendRestriction`], unless this kind of change can't be resent. Only servers can read it.
+    /// The sealed copy to send in [`ResendRestriction`], or `None` if this kind of restriction
+    /// can't be resent.
     pub sealed: Option<Vec<u8>>,
-    /// The names that lead to the room in `dependents`, if the user is in it. A client needs them for a room that it hasn't opened.
+    /// The current and former names of the room in `dependents`, if the user is a member of it. A
+    /// client that hasn't opened the room knows it only by name.
     pub room_names: Vec<String>,
 }
 
 impl UnreplicatedRestriction {
-    /// Creates it without a room's names.
+    /// Creates the update with empty `room_names`.
     pub const fn new(key: Key, dependents: Dependents, sealed: Option<Vec<u8>>) -> Self {
         Self { key, dependents, sealed, room_names: Vec::new() }
     }
@@ -73,47 +95,51 @@ impl UnreplicatedRestriction {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Dependents {
-    /// None, because anyone can read the room.
+    /// No messages, because anyone can read the room anyway.
     None,
-    /// Those in this room.
+    /// The messages to this room.
     Room(RoomId),
-    /// All.
+    /// All of the client's messages.
     All,
 }
 
-/// Brings an [`UnreplicatedRestriction`] to another server. It keeps its original time, so any later decision wins.
+/// Hands an [`UnreplicatedRestriction`] to another server. The restriction keeps its original time,
+/// so a later change, such as lifting the ban, still wins.
 #[request(247, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ResendRestriction {
-    /// As the first server sent it.
+    /// The sealed copy, exactly as the first server sent it.
     pub sealed: Vec<u8>,
 }
 
-/// The maximum number of rooms that [`WatchRestriction`] describes. Later ones are ignored.
+/// The maximum number of rooms in a [`WatchRestriction`]. The server ignores any further rooms.
 pub const RESTRICTED_ROOMS_MAX: usize = 64;
 
 /// The maximum number of names in [`RestrictedRoomNames`] and in [`UnreplicatedRestriction`].
 pub const RESTRICTED_NAMES_MAX: usize = 128;
 
-/// Like [`WatchChange`], for a restriction that can't be resent. [`RestrictedRoomNames`] comes before its status.
+/// Requests the [`ChangeStatus`] of a restriction that can't be resent. The server sends
+/// [`RestrictedRoomNames`] first.
 #[request(248, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct WatchRestriction {
-    /// Its event.
+    /// The key of the restriction's event.
     pub key: Key,
-    /// The rooms among its [`Dependents`].
+    /// The rooms that the restriction's [`Dependents`] name.
     pub rooms: Vec<RoomId>,
 }
 
-/// The names that lead to the rooms of a [`WatchRestriction`] at this server, which may know of renames that the client doesn't.
+/// The names by which this server finds the rooms of a [`WatchRestriction`]. The server may know of
+/// renames that the client has missed.
 #[update(163)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct RestrictedRoomNames {
-    /// The restriction's event.
+    /// The key of the restriction's event.
     pub key: Key,
-    /// The current names first, and then the former ones. Rooms that the user can't read are left out.
+    /// Each name with its room: the current names first, and then the former ones. Rooms that the
+    /// user can't read are left out.
     pub names: Vec<(RoomId, String)>,
 }

@@ -1,21 +1,32 @@
-//! The fixed texts that servers put in the reason for closing a room, or in a warning. Clients recognise them by their
-//! English, so they need no [`TextCode`](super::text_code::TextCode), and must not be reworded.
+//! Fixed texts that servers send without a translation code.
+//!
+//! A server usually announces a text's code in a [`TextCode`](super::text_code::TextCode), so that
+//! the client can translate the text. Clients recognise the texts here by their English instead,
+//! with [`find`], so these must not be reworded.
+//!
+//! Each `CLOSED_…` text is a reason why a server has closed a room for a user who can no longer
+//! read it.
 
 use crate::text;
 use crate::types::translatable::Text;
 
+/// A ban mask excludes the user. Servers also use this text if they have no more specific reason.
 pub const CLOSED_BY_MASK: &str = "you are no longer allowed to read the room";
+/// The room was given a key, which is IRC's term for a room's password.
 pub const CLOSED_NEEDS_KEY: &str = "the room now needs a key";
 pub const CLOSED_NOW_PRIVATE: &str = "the room is now private";
 pub const CLOSED_IDENTITY_LOST: &str =
     "the imported identity that made you a member is no longer yours";
 pub const CLOSED_NOT_OWNER: &str = "the room is private, and you no longer own the cluster";
 pub const CLOSED_NOT_MODERATOR: &str = "you left the room and are no longer its moderator";
+/// Two users created the room concurrently, and the earlier one made it private.
 pub const CLOSED_CREATED_TWICE: &str = "the room is private, and someone else created it first";
+/// The warning that comes with a webhook whose URLs each reach only one server.
 pub const WEBHOOK_NO_FAILOVER: &str = "The servers don't share a public name, so a URL works only while its server is up. Ask the operator for one name that leads to all servers.";
 
+/// The translatable form of the fixed text with this English, or `None` for any other text.
 pub fn find(english: &str) -> Option<Text> {
-    let all = [
+    let fixed_texts = [
         text!("closed-by-mask", CLOSED_BY_MASK),
         text!("closed-needs-key", CLOSED_NEEDS_KEY),
         text!("closed-now-private", CLOSED_NOW_PRIVATE),
@@ -25,5 +36,5 @@ pub fn find(english: &str) -> Option<Text> {
         text!("closed-created-twice", CLOSED_CREATED_TWICE),
         text!("webhook-no-failover", WEBHOOK_NO_FAILOVER),
     ];
-    all.into_iter().find(|text| *text == english)
+    fixed_texts.into_iter().find(|text| *text == english)
 }

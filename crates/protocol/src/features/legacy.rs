@@ -1,4 +1,13 @@
-//! The first release's requests, which have wire kinds of their own. Most can also be sent by number.
+//! The *legacy requests*: those of the first release, which are not declared with `#[request]`.
+//!
+//! A newer request travels in [`Request::Feature`], with a number and a change ID (`mid`). Each
+//! legacy request instead has a *wire kind*, which is a variant of [`Request`] of its own, such as
+//! `Request::Kick`. That form has no change ID, so a server can't recognize a retry. Most legacy
+//! requests therefore also have a number, and can be sent to newer servers in a `Request::Feature`
+//! with the same body.
+//!
+//! The macro `with_legacy_requests!` holds the table of these requests. This file generates their
+//! conversions from it, and the core generates its dispatch.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -9,20 +18,23 @@ use crate::types::to_bytes;
 use crate::wire::Raw;
 use crate::wire::session::{RawRequest, Request};
 
-/// A request that first-release servers also know, as its own wire kind and without a change ID.
+/// A legacy request that can be sent in both forms: `into` gives the form with its own wire kind,
+/// and [`Self::with_mid`] gives the numbered form.
 pub trait LegacyRequest: Serialize + DeserializeOwned + Into<Request> {
-    /// Its number in [`RawRequest`].
+    /// The request's number in [`RawRequest`].
     const NUMBER: u16;
 
-    /// Builds the request with the client's change ID, for servers from
-    /// [`FEATURES_SINCE`](crate::wire::session::FEATURES_SINCE) on, or from
-    /// [`JOINS_SINCE`](crate::wire::session::JOINS_SINCE) on for joining and leaving.
+    /// Builds the numbered form, with the client's change ID. Servers accept it from minor version
+    /// [`FEATURES_SINCE`](crate::wire::session::FEATURES_SINCE) on. [`Open`] and [`Close`] need
+    /// [`JOINS_SINCE`](crate::wire::session::JOINS_SINCE).
     fn with_mid(&self, request: RequestId, mid: Mid) -> Request {
         Request::Feature(RawRequest { request, mid, number: Self::NUMBER, what: to_bytes(self) })
     }
 }
 
-/// Calls a macro with the wire kind, the number and the type of each of them.
+/// Calls the macro `$callback` with a row for each legacy request. A row is
+/// `KIND or NUMBER => TYPE`, or `KIND => TYPE` if the request has no number. `KIND` is the variant
+/// of `Request`.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! with_legacy_requests {
@@ -43,6 +55,8 @@ macro_rules! with_legacy_requests {
     };
 }
 
+/// Generates `From<TYPE> for Request` for each row, `LegacyRequest` for each row with a number, and
+/// the function `unread`.
 macro_rules! declare {
     ($($kind:ident $(or $number:literal)? => $request:ty,)*) => {
         $(
@@ -59,7 +73,8 @@ macro_rules! declare {
             }
         )*
 
-        /// The request's opaque body, which only its feature can decode.
+        /// The body of a legacy or numbered request, still encoded. Only the request's feature can
+        /// decode it. Returns `None` for any other request, such as a ping.
         #[doc(hidden)]
         pub fn unread(request: &Request) -> Option<&[u8]> {
             match request {
@@ -72,12 +87,17 @@ macro_rules! declare {
 }
 with_legacy_requests!(declare);
 
-/// The ID that the response to a feature request echoes.
+/// The ID that the response to a legacy or numbered request echoes. Returns `None` for any other
+/// request, or if the body is malformed.
 #[doc(hidden)]
 pub fn request_id(request: &Request) -> Option<RequestId> {
     match request {
         Request::Feature(feature_request) => Some(feature_request.request),
-        // It is the first field of every first-release request.
-        request => postcard::take_from_bytes(unread(request)?).ok().map(|(id, _)| id),
+        _ => {
+            // The ID is the first field of every legacy request.
+            let body = unread(request)?;
+            let (id, _other_fields) = postcard::take_from_bytes::<RequestId>(body).ok()?;
+            Some(id)
+        }
     }
 }

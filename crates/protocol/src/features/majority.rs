@@ -1,4 +1,8 @@
-//! Whether a client's server is part of a working majority.
+//! Helps a client to leave a server that is cut off, which means not part of a working majority.
+//!
+//! Such a server goes on serving, but tells its clients in a [`MajorityStatus`], and names other
+//! servers as *candidates*. A client keeps its session, and sends [`CheckMajority`] to the
+//! candidates. It moves to one that confirms that it has a majority.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -6,27 +10,34 @@ use serde::{Deserialize, Serialize};
 use crate::types::id::ServerName;
 use crate::types::vector::Vector;
 
-/// What to show while the server has no majority and the client has found no better one.
+/// The notice that a client shows while its server is cut off and it has found no better server.
 pub const CUT_OFF_NOTICE: &str = "Your server has lost contact with the others. You can keep \
     writing; people on other servers will see it when the connection returns.";
 
-/// Whether the server is part of a working majority. It is sent when that changes, and around a `Welcome` if it is not. It
-/// also stands in for a `Pong` that has to wait for a disk which is no slower than the others.
+/// Says whether the server is part of a working majority. It is sent whenever that changes. A
+/// server without a majority also sends it before and after each `Welcome`.
+///
+/// It also serves as a sign of life while a `Pong` has to wait for the disk, if the other servers'
+/// disks are just as slow.
 #[update(160)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct MajorityStatus {
-    /// Without a majority, the server's users and those of other servers may not see each other's messages.
+    /// Whether the server is part of a working majority. If not, its users and those of other
+    /// servers may not see each other's messages.
     pub has_majority: bool,
-    /// The servers that may have a majority without this one.
+    /// The servers that may have a majority without this server. The list is empty if
+    /// `has_majority` is true.
     pub candidates: Vec<ServerName>,
 }
 
-/// Asks a server before the attach whether it is ready and part of a working majority. Only `Done` means that it is.
+/// Asks a server whether it is ready and part of a working majority. It is sent before the attach.
+/// `Done` means yes, and any other answer means no.
 #[request(246, Reads, response = MajorityStatus)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CheckMajority {
-    /// The events that it must also have, because the client's messages rely on them and can't take them along.
+    /// The events that the server must have in order to say yes. They are the restrictions, such as
+    /// bans, that the client's messages rely on and that the client can't resend.
     pub needs: Vector,
 }
