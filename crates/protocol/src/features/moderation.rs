@@ -1,4 +1,5 @@
-//! Features for moderating a room: kicks, bans, roles and admission.
+//! Features for moderating a room: admitting, kicking and banning users, making them read-only,
+//! changing their roles, and reporting messages.
 
 pub mod admit;
 pub mod ban;

@@ -1,4 +1,8 @@
-//! Listing active invitations.
+//! Lists the invitations that still work.
+//!
+//! Servers store only a keyed hash of an invitation's secret, so a list can't show the links.
+//! Instead, each entry has a short [`InvitationId`], which a user can type to revoke the
+//! invitation.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,20 +13,24 @@ use serde::{Deserialize, Serialize};
 use crate::text;
 use crate::types::translatable::Text;
 
-/// The most invitations in one list. The newest are listed.
+/// The maximum number of invitations in one list. If there are more, the newest are listed.
 pub const LISTED_MAX: usize = 5000;
-/// Hexadecimal digits in an [`InvitationId`].
+/// The number of hexadecimal digits in an [`InvitationId`].
 const ID_DIGITS: usize = 12;
 
-/// Identifies an invitation without revealing its link: the first 48 bits of the keyed hash under which it is stored.
+/// Identifies an invitation without revealing its link. The ID is the first 48 bits of the keyed
+/// hash under which the invitation is stored, and is written as 12 hexadecimal digits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub struct InvitationId(u128);
 
 impl InvitationId {
+    /// The ID of the invitation that is stored under `hash`.
     #[doc(hidden)]
     pub const fn of(hash: u128) -> Self {
-        Self(hash >> (128 - 4 * ID_DIGITS))
+        // Each hexadecimal digit has 4 bits.
+        let id_bits = 4 * ID_DIGITS;
+        Self(hash >> (128 - id_bits))
     }
 }
 
@@ -36,9 +44,13 @@ impl FromStr for InvitationId {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let is_id = text.len() == ID_DIGITS && text.bytes().all(|byte| byte.is_ascii_hexdigit());
-        let id = u128::from_str_radix(text, 16).ok().filter(|_| is_id);
-        id.map(Self).ok_or_else(|| format!("An invitation ID has {ID_DIGITS} hexadecimal digits."))
+        // `from_str_radix` alone would also accept other lengths, and a leading `+`.
+        let is_well_formed =
+            text.len() == ID_DIGITS && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        match u128::from_str_radix(text, 16) {
+            Ok(id) if is_well_formed => Ok(Self(id)),
+            _ => Err(format!("An invitation ID has {ID_DIGITS} hexadecimal digits.")),
+        }
     }
 }
 
@@ -56,45 +68,48 @@ impl TryFrom<String> for InvitationId {
     }
 }
 
-/// Asks for the active invitations that the user can revoke. Answered by [`InvitationList`] pieces, then `Done`.
+/// Lists the active invitations that the user can revoke. Answered by [`InvitationList`] chunks,
+/// then `Done`.
 #[request(30, Reads, response = InvitationList)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListInvitations {}
 
-/// One piece of the list, newest first.
+/// One chunk of the response to [`ListInvitations`], newest first.
 #[update(14)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct InvitationList {
-    /// The invitations in this piece.
+    /// The invitations in this chunk.
     pub invitations: Vec<InvitationInfo>,
-    /// Whether a list starts with this piece.
+    /// Whether this chunk starts a new list. Otherwise it continues the previous chunk.
     pub is_first: bool,
 }
 
-/// An active invitation. Servers do not store the link, so it is not here.
+/// An active invitation's entry in the list.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct InvitationInfo {
-    /// What to revoke it by.
+    /// The ID by which the invitation can be revoked.
     pub id: InvitationId,
-    /// The nickname of the user who created it.
+    /// The nickname of the user who created the invitation.
     pub creator: String,
-    /// Whether it leads to a room, and not only to the chat.
+    /// Whether the invitation leads to a room, and not only to the chat.
     pub has_room: bool,
-    /// The name of that room, unless it is private and the user is outside it.
+    /// The room's name. `None` if there is no room, or if it is private and the requester is not in
+    /// it.
     pub room: Option<String>,
-    /// When it expires, in Unix milliseconds.
+    /// When the invitation expires, in Unix milliseconds.
     pub expires_ms: u64,
-    /// How many people it is for.
+    /// How many people can use the invitation in total.
     pub people: u32,
-    /// How many have used it.
+    /// How many people have used the invitation.
     pub used: u32,
-    /// Whether it admits people without an account where guests are not allowed.
+    /// Whether the invitation admits people without an account, even if the chat doesn't allow
+    /// guests.
     pub admits_newcomers: bool,
 }
 
-/// For example `by ann to lobby, 1 of 5 used`. The ID and the expiry are left to the front end.
+/// Writes the English of [`InvitationInfo::to_text`].
 impl fmt::Display for InvitationInfo {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.to_text())
@@ -102,9 +117,12 @@ impl fmt::Display for InvitationInfo {
 }
 
 impl InvitationInfo {
-    /// Describes it on one line.
+    /// Describes the invitation on one line, as in `by ann to lobby, 1 of 5 used`. The front end
+    /// adds the ID and the expiry.
     pub fn to_text(&self) -> Text {
         let Self { creator, used, people, .. } = self;
+
+        // `origin` is the texts' name for who created the invitation, and for which room.
         let origin = match &self.room {
             _ if !self.has_room => text!("invitation-by", "by {creator}", creator),
             Some(room) => text!("invitation-to-room", "by {creator} to {room}", creator, room),

@@ -1,4 +1,7 @@
-//! Revoking invitations.
+//! Revoking invitations, so that their links admit nobody else.
+//!
+//! A user names an invitation by its ID or its link, or revokes all invitations in their list.
+//! Clients turn what the user typed into a request with [`RevokeInvitations::parse`].
 
 use std::str::FromStr;
 
@@ -12,16 +15,18 @@ use crate::types::secret::Secret;
 use crate::types::secret_link::{LinkPurpose, parts};
 use crate::types::translatable::Text;
 
-/// Revokes invitations that [`ListInvitations`](super::ListInvitations) would show to the user.
+/// Revokes one or all of the invitations that [`ListInvitations`](super::ListInvitations) would
+/// show to the user.
 #[request(31, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum RevokeInvitations {
-    /// The one with this ID.
+    /// Revokes the invitation with this ID.
     Id(InvitationId),
-    /// The one whose link has this secret.
+    /// Revokes the invitation whose link has this secret.
     Link(Secret),
-    /// All that were created until now, including those that this server has not received yet.
+    /// Revokes all invitations that were created until now, including those that this server has
+    /// not received yet.
     All,
 }
 
@@ -30,7 +35,7 @@ const ALL_REVOKED: &str =
     "All invitations in your list are revoked. People who have already joined stay.";
 
 impl RevokeInvitations {
-    /// What to show the user when it is done.
+    /// The sentence to show to the user once the request has succeeded.
     pub const fn confirmation(&self) -> &'static str {
         if matches!(self, Self::All) { ALL_REVOKED } else { ONE_REVOKED }
     }
@@ -44,7 +49,7 @@ impl RevokeInvitations {
     }
 }
 
-/// Reads what a user typed or pasted: an ID, a link, the secret at the end of a link, or `all`.
+/// Like [`RevokeInvitations::parse`], but the error is in English.
 impl FromStr for RevokeInvitations {
     type Err = String;
 
@@ -54,16 +59,18 @@ impl FromStr for RevokeInvitations {
 }
 
 impl RevokeInvitations {
-    /// Like [`FromStr`], with an error that can be translated.
+    /// Reads what a user typed or pasted: an ID, a link, the secret at the end of a link, or `all`.
+    /// The error tells the user what to enter instead.
     pub fn parse(text: &str) -> Result<Self, Text> {
         let text = text.trim();
         if text.eq_ignore_ascii_case("all") {
             return Ok(Self::All);
         }
-        if let Ok(id) = text.parse() {
+        if let Ok(id) = text.parse::<InvitationId>() {
             return Ok(Self::Id(id));
         }
 
+        // `parts` splits a link into its base URL, its purpose and its secret.
         let secret = match parts(text) {
             Some((_, LinkPurpose::Own, _)) => {
                 return Err(text!(
@@ -73,9 +80,12 @@ impl RevokeInvitations {
                 ));
             }
             Some((_, _, secret)) => secret,
+            // The text is not a link, but may be a secret by itself.
             None => Secret::new(text),
         };
-        if secret.bytes().is_some_and(|bytes| bytes.len() == SECRET_BYTES) {
+
+        let is_invitation_secret = secret.bytes().is_some_and(|bytes| bytes.len() == SECRET_BYTES);
+        if is_invitation_secret {
             return Ok(Self::Link(secret));
         }
 

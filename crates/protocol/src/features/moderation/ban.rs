@@ -15,7 +15,7 @@ pub const BANS_STORED_MAX: usize = 10_000;
 pub struct Ban {
     /// The room.
     pub room: RoomId,
-    /// The user.
+    /// The user to ban or unban.
     pub whom: UserRef,
     /// Whether to ban or unban.
     pub sentence: BanAction,
@@ -24,13 +24,13 @@ pub struct Ban {
 /// Whether to ban or unban a user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BanAction {
-    /// Remove the user and keep them out.
+    /// Removes the user from the room, and keeps them out.
     Banned {
         /// The duration in milliseconds; 0 means permanent.
         for_ms: u64,
         /// The reason, which may be empty.
         reason: String,
     },
-    /// Allow the user to rejoin.
+    /// Lifts the ban, so that the user can rejoin.
     Lifted,
 }

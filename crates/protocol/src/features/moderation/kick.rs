@@ -1,4 +1,8 @@
-//! Kicks a user from a room.
+//! Lets a moderator kick a user from a room. Unlike a banned user, they can rejoin, but a private
+//! room must admit them again first.
+//!
+//! [`Kick`] dates from the first release, so it is declared in `features/legacy.rs` and has no
+//! `#[request]` attribute.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +11,7 @@ use crate::types::id::RequestId;
 /// Kicks a user from a room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Kick {
-    /// Echoed in the response.
+    /// The request's ID, which the response echoes.
     pub request: RequestId,
     /// The room's name.
     pub room: String,

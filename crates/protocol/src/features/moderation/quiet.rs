@@ -1,4 +1,5 @@
-//! Read-only (quieted) users, who can read a room but not post in it.
+//! Lets a moderator make a user *read-only* in a room: the user can still read the room, but can't
+//! post in it. The code also calls such a user *quiet*.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -10,7 +11,7 @@ use crate::types::id::{AccountId, RoomId};
 /// The maximum number of read-only users in a room.
 pub const QUIET_STORED_MAX: usize = 10_000;
 
-/// Makes a user read-only, or lifts the restriction.
+/// Makes a user read-only in a room, or lets them post again.
 #[request(8, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetReadOnly {
@@ -18,11 +19,12 @@ pub struct SetReadOnly {
     pub room: RoomId,
     /// The user.
     pub whom: UserRef,
-    /// `On` makes the user read-only.
+    /// `On` makes the user read-only, and `Off` lets them post again.
     pub to: Switch,
 }
 
-/// Asks whether someone is read-only in a room. For those who can change that. Answered by [`ReadOnlyStatus`].
+/// Asks whether a user is read-only in a room. Only those who can make users read-only there can
+/// ask. Answered by [`ReadOnlyStatus`].
 #[request(43, Reads, response = ReadOnlyStatus)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetReadOnly {
@@ -32,7 +34,7 @@ pub struct GetReadOnly {
     pub account: AccountId,
 }
 
-/// The answer to [`GetReadOnly`].
+/// Says whether a user is read-only in a room: the response to [`GetReadOnly`].
 #[update(28)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ReadOnlyStatus {

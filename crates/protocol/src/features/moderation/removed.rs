@@ -5,11 +5,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::id::RoomId;
 
-/// Whether a user can join a room that was closed for them.
+/// Whether a user can rejoin a room from which they were removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Rejoin {
-    /// They can, as far as is known. Older servers never say otherwise.
+    /// They can rejoin, as far as the client knows. This applies if no [`Removed`] has arrived, and
+    /// older servers never send one.
     #[default]
     Allowed,
     /// A moderator has to add them first.
@@ -18,13 +19,14 @@ pub enum Rejoin {
     Banned,
 }
 
-/// Sent right before the item that closes a room, if the user cannot simply join it again.
+/// Says why a user who is removed from a room can't simply rejoin it. Sent right before
+/// `RoomClosed`, and left out if they can rejoin.
 #[update(27)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct Removed {
     /// The room.
     pub room: RoomId,
-    /// What stands in the way.
+    /// What prevents the user from rejoining.
     pub rejoin: Rejoin,
 }

@@ -1,4 +1,13 @@
-//! Reporting a message to those who can act on it. Its author never receives a report, whatever their role.
+//! Reports, with which a user brings a message to the attention of moderators or administrators.
+//!
+//! The *reporter* asks who could receive a report with [`GetReportRecipients`], chooses, and sends
+//! [`ReportMessage`]. The message's author never receives the report, whatever their role. A report
+//! is *open* until a recipient closes it or it expires. A user's *queue* is the open reports that
+//! they receive, which [`ListReports`] lists.
+//!
+//! If nobody receives a report any more, for example because the room's only moderator has left,
+//! the report is *returned*: it appears in the reporter's own queue. The reporter can then close
+//! it, or *pass it on* to the administrators with [`PassOnReport`].
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -8,13 +17,13 @@ use crate::types::id::AccountId;
 
 /// The first minor version of servers that has reports.
 pub const REPORTS_SINCE: u16 = 6;
-/// The longest reason.
+/// The maximum length of a report's reason.
 pub const REASON_BYTES_MAX: usize = 600;
-/// The most open reports by one user.
+/// The maximum number of open reports that one user has filed.
 pub const OWN_REPORTS_MAX: usize = 10;
-/// The most open reports in a chat.
+/// The maximum number of open reports in a chat.
 pub const REPORTS_MAX: usize = 2000;
-/// After how many days a report closes by itself.
+/// After how many days an open report expires.
 pub const REPORT_DAYS: u64 = 30;
 
 /// Who receives a report. The owner counts as an administrator.
@@ -23,7 +32,7 @@ pub const REPORT_DAYS: u64 = 30;
 pub enum Recipients {
     /// The room's moderators.
     Moderators,
-    /// The administrators, also if they can't read the conversation.
+    /// The administrators, even if they can't read the conversation.
     Administrators,
     /// The moderators of a public room, and the administrators.
     Both,
@@ -47,11 +56,12 @@ pub struct GetReportRecipients {
 pub struct ReportRecipients {
     /// The message.
     pub message: Identity,
-    /// The choices, with the default first. Empty if nobody but its author and the requester could receive a report.
+    /// The recipients from which the user can choose, with the default first. The list is empty if
+    /// nobody except the message's author and the requester could receive a report.
     pub choices: Vec<Recipients>,
 }
 
-/// Reports someone else's message. The server adds a copy of its text.
+/// Reports someone else's message. The server stores a copy of the message's text with the report.
 ///
 /// - Response: `Done`.
 #[request(211, Changes)]
@@ -60,9 +70,10 @@ pub struct ReportRecipients {
 pub struct ReportMessage {
     /// The message.
     pub message: Identity,
-    /// One of the [choices](ReportRecipients::choices), so that it goes to nobody whom the user was not told of.
+    /// Who receives the report. This must be one of the [choices](ReportRecipients::choices), so
+    /// that the report reaches nobody whom the reporter didn't expect.
     pub recipients: Recipients,
-    /// What is wrong with it.
+    /// What is wrong with the message, in the reporter's words.
     pub reason: String,
 }
 
@@ -89,37 +100,38 @@ pub struct Reports {
 pub struct Report {
     /// The message.
     pub message: Identity,
-    /// The reported user, with their nickname.
+    /// The account and the nickname of the message's author.
     pub author: (AccountId, String),
     /// The message's text when it was reported.
     pub text: String,
-    /// Who reported it.
+    /// The account and the nickname of the reporter.
     pub reporter: (AccountId, String),
-    /// Why.
+    /// The reason that the reporter gave.
     pub reason: String,
-    /// When, in Unix milliseconds.
+    /// When the report was filed, in Unix milliseconds.
     pub at_ms: u64,
-    /// Where the message is, and the requester's powers there.
+    /// Where the message is, and what the requester can do about it.
     pub context: ReportContext,
 }
 
-/// What depends on the user who reads a [`Report`].
+/// The part of a [`Report`] that depends on who lists it: what that user can see and do.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ReportContext {
-    /// The room's name, if they can read it. A direct or group conversation has none.
+    /// The room's name. `None` if the user can't read the room, or if it is a direct or group
+    /// conversation.
     pub room_name: Option<String>,
-    /// Whether they can read the conversation.
+    /// Whether the user can read the conversation.
     pub can_read: bool,
-    /// Whether they can delete the message.
+    /// Whether the user can delete the message.
     pub can_delete: bool,
-    /// Whether its author is a member whom they can kick.
+    /// Whether the message's author is a member of the room, and the user can kick them.
     pub can_kick: bool,
-    /// Whether its author is active and they can suspend them.
+    /// Whether the author's account is active, and the user can suspend it.
     pub can_suspend: bool,
 }
 
-/// Closes the reports about a message that the user has received, and erases them.
+/// Closes all reports about a message that are in the user's queue, and erases their contents.
 ///
 /// - Response: `Done`, also if there are none.
 #[request(213, Changes)]
@@ -130,24 +142,28 @@ pub struct CloseReports {
     pub message: Identity,
 }
 
-/// Sent to the followers of a report's recipients when it is filed or closed.
+/// Tells a client to list the reports again. When a report is filed or closed, this is sent to
+/// those of its recipients' sessions that follow their account.
 #[update(139)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ReportsChanged {}
 
-/// Precedes [`Reports`] for each of the user's own reports that nobody else receives any more. It is in their queue until they pass it on or close it.
+/// Says that nobody else receives one of the user's own reports any more. The report stays in the
+/// user's queue until they pass it on or close it. One of these precedes [`Reports`] for each such
+/// report.
 #[update(145)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ReportReturned {
     /// The message.
     pub message: Identity,
-    /// Whether an administrator could receive it.
+    /// Whether an administrator could receive the report, so that [`PassOnReport`] would succeed.
     pub can_pass_on: bool,
 }
 
-/// Sends the user's open report to the administrators instead. It keeps its copy of the message.
+/// Redirects the user's own open report about a message to the administrators. The report keeps its
+/// original copy of the message's text.
 ///
 /// - Response: `Done`.
 #[request(228, Changes)]

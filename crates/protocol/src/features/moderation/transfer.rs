@@ -1,4 +1,4 @@
-//! Transfers a room to a new founder.
+//! Transfers a room to a new founder. The previous founder remains a moderator.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};
@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::features::user_ref::UserRef;
 use crate::types::id::RoomId;
 
-/// Makes a member of a room its founder.
+/// Makes one of a room's members its new founder.
 #[request(10, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TransferRoom {
