@@ -1,4 +1,5 @@
-//! Features that report who is in a room and who is away.
+//! Features about users: who is in a room, who is away, user groups, and looking up users and
+//! authors.
 
 pub mod activity;
 pub mod authors;

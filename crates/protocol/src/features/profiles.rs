@@ -1,4 +1,5 @@
-//! Profiles, the directory of people, and custom emoji.
+//! Users' stored profiles and photos, the directory in which users find each other, and custom
+//! emoji.
 
 pub mod directory;
 pub mod emoji;

@@ -1,4 +1,12 @@
-//! What users do that is in no timeline, for gateway sessions, which keep no member lists.
+//! Tells gateway sessions about users who join, leave or change, and about the rooms that they
+//! enter.
+//!
+//! A gateway session, such as an IRC connection, doesn't subscribe to member lists. It gets each
+//! room's members once, in [`RoomEntered`], and then a [`UserChanged`] for each change. With
+//! [`WatchNicks`], it can also *watch* users with whom it shares no room.
+//!
+//! A *visitor* is an IRC user who has not logged in. Their name and memberships end with their
+//! connection.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -9,12 +17,12 @@ use crate::types::id::RoomId;
 /// The maximum number of names that a session can watch.
 pub const WATCHED_NICKS_MAX: usize = 100;
 
-/// A change to a user. It is sent once to each gateway session that belongs to the user, shares a
-/// room with them or watches their name. A change in a room goes to the sessions that have it open.
+/// Tells a gateway session that a user has joined or left a room, quit, been renamed, come online,
+/// gone offline, registered, or changed their away status or real name. It also covers visitors,
+/// who cause no `Join`, `Leave` or `Nick` events.
 ///
-/// The user, someone who shares a room with them, or the holder of a watched name joins, leaves, quits, is renamed,
-/// comes online, goes offline, registers, or changes their away status or real name. Visitors cause no `Join`,
-/// `Leave` or `Nick` events.
+/// It is sent once to each gateway session that belongs to the user, shares a room with them or
+/// watches their name. A change in a room goes to the sessions that have the room open.
 #[update(48)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserChanged {
@@ -22,7 +30,8 @@ pub struct UserChanged {
     pub user: User,
     /// What changed.
     pub change: UserChange,
-    /// Whether the recipient is the user or shares a room with them, as opposed to only watching.
+    /// Whether the recipient is the user or shares a room with them. If false, the recipient only
+    /// watches their name.
     pub is_neighbor: bool,
 }
 
@@ -33,13 +42,14 @@ pub enum UserChange {
     Joined(RoomId, Privileges),
     /// They left a room, with a reason that may be empty.
     Left(RoomId, String),
-    /// They were a visitor and are gone, or their account was deleted, with a reason that may be empty.
+    /// They are gone permanently: they were a visitor, or their account was deleted. The string is
+    /// the reason, which may be empty.
     Quit(String),
-    /// They had this name before.
+    /// They changed their name. The string is the previous name.
     Renamed(String),
     /// They came online.
     Online,
-    /// They have an account and went offline.
+    /// They went offline, and keep their account. A visitor quits instead.
     Offline,
     /// They set or cleared their away status.
     Away,
@@ -49,28 +59,28 @@ pub enum UserChange {
     Registered,
 }
 
-/// A room was opened in a gateway session: it attached, or its user joined the room on any device.
-/// It is repeated if the room is renamed. The room's entries follow. A long member list continues in further updates.
-///
-/// For each room after the `Welcome`, when the user joins one, and when one is renamed.
+/// Describes a room that has been opened in a gateway session. It is sent for each of the user's
+/// rooms after the `Welcome`, when the user joins a room on any device, and again when a room is
+/// renamed. A long member list continues in further updates. The room's timeline entries follow.
 #[update(49)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoomEntered {
     /// The room.
     pub room: RoomId,
-    /// Its name.
+    /// The room's name.
     pub name: String,
-    /// Whether it is left out of the room directory.
+    /// Whether the room is left out of the room directory.
     pub hidden: bool,
-    /// Its topic, unless that is empty.
+    /// The topic, or `None` if it is empty.
     pub topic: Option<crate::features::room::modes::TopicDetails>,
-    /// Its members, including the user.
+    /// The members, including the session's own user, each with their privileges in the room.
     pub members: Vec<(User, Privileges)>,
-    /// Whether another update continues the list.
+    /// Whether another `RoomEntered` continues the member list.
     pub more: bool,
 }
 
-/// Replaces the names whose holders' changes the session receives. Answered by done.
+/// Replaces the list of nicknames that the session watches. The session receives a [`UserChanged`]
+/// whenever a user with one of these names changes.
 ///
 /// - Response: `Done`.
 #[request(80, Reads)]

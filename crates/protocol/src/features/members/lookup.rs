@@ -1,4 +1,9 @@
-//! Looking up users, by room, by name or by a pattern.
+//! Finds and counts users, as IRC's `WHO`, `WHOIS`, `WHOWAS` and `LUSERS` commands do. Gateway
+//! sessions are the main users of these requests.
+//!
+//! A *visitor* is an IRC user who has not logged in, and so has no lasting account. A user who has
+//! made themselves *invisible* is found by room or by pattern only by those who share a room with
+//! them.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -6,55 +11,60 @@ use serde::{Deserialize, Serialize};
 use super::profile::Profile;
 use crate::types::id::AccountId;
 
-/// The maximum number of names in one lookup.
+/// The maximum number of names in [`FindUsers::Named`].
 pub const NAMES_MAX: usize = 100;
 
-/// What everyone can know about a user.
+/// The public information about a user.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct User {
-    /// The account, or the ID of a visitor.
+    /// The user's account, or a visitor's temporary ID.
     pub account: AccountId,
-    /// The current name.
+    /// The current nickname.
     pub nick: String,
-    /// The registered name, if there is one.
+    /// The name with which the user logs in, or `None` if they have not registered.
     pub login: Option<String>,
     /// How the user describes themselves.
     pub profile: Profile,
-    /// The reason, which may be empty, if the user has marked themselves as away.
+    /// The reason why the user is away, which may be empty. `None` if they are not away.
     pub away: Option<String>,
     /// Whether the user is connected to any server.
     pub online: bool,
-    /// Since when the user has been connected or disconnected, in Unix milliseconds, or 0 if unknown.
+    /// When the user came online or, if they are offline, when they left. It is in Unix
+    /// milliseconds, and 0 if unknown.
     pub since_ms: u64,
 }
 
-/// Looks up users. Answered by any number of [`UserList`]s, then done.
+/// Looks up users by room, by name, by a pattern or by a former name.
 ///
 /// - Response: `UserList` (46) chunks, then `Done`.
 #[request(77, Reads, response = UserList)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FindUsers {
-    /// The members of this room. Each entry lists only that room.
+    /// Finds the members of the room with this name. Each result lists only that room.
     InRoom(String),
-    /// Those who have these names, online or not. Each entry lists the rooms that the requester can see.
-    /// A profile's full name replaces the real name that a gateway client gave.
+    /// Finds the users with these nicknames, online or not. Each result lists those of the user's
+    /// rooms that the requester can see. If a user has set a full name, it is returned as their
+    /// real name.
     Named(Vec<String>),
-    /// The online users whose names match this pattern with `*` and `?`. Entries list no rooms.
+    /// Finds the online users whose nicknames match this pattern, in which `*` and `?` are
+    /// wildcards. The results list no rooms.
     Matching(String),
-    /// Those who recently gave up this name, newest first, as they were then.
+    /// Finds the users who recently gave up this nickname, newest first. Each result describes the
+    /// user as they were at that time.
     Former(String),
 }
 
-/// A user that was found.
+/// One result of [`FindUsers`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FoundUser {
     /// The user.
     pub user: User,
-    /// Names of rooms, and the user's privileges in each.
+    /// The names of the user's rooms, with their privileges in each. The variant of [`FindUsers`]
+    /// determines which rooms are listed.
     pub rooms: Vec<(String, Privileges)>,
 }
 
-/// A part of the response to [`FindUsers`].
+/// One chunk of the response to [`FindUsers`].
 #[update(46)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserList {
@@ -62,26 +72,26 @@ pub struct UserList {
     pub users: Vec<FoundUser>,
 }
 
-/// Asks how many users there are. Answered by [`UserCounts`], then done.
+/// Asks how many users, rooms and servers the chat has.
 ///
 /// - Response: `UserCounts` (47), then `Done`.
 #[request(78, Reads, response = UserCounts)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CountUsers;
 
-/// The size of the chat.
+/// The numbers of users, rooms and servers: the response to [`CountUsers`].
 #[update(47)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct UserCounts {
-    /// The users who are online, including the invisible ones.
+    /// The number of online users, including the invisible ones.
     pub online: usize,
-    /// How many of them are invisible.
+    /// The number of online users who are invisible.
     pub invisible: usize,
     /// The highest `online` that this server has seen since it started.
     pub online_peak: usize,
-    /// The rooms that everyone can see.
+    /// The number of rooms that everyone can see.
     pub rooms: usize,
-    /// This server and those that it is linked to.
+    /// The number of servers: this one and those that it is linked to.
     pub servers: usize,
 }
 
@@ -90,6 +100,7 @@ pub struct UserCounts {
 pub struct Privileges {
     /// Whether they are the founder or a moderator.
     pub moderator: bool,
-    /// Whether they can post while only moderators can.
+    /// Whether they are *voiced*, which lets them post in a room where otherwise only moderators
+    /// can.
     pub voiced: bool,
 }

@@ -1,4 +1,7 @@
-//! A room's member list, updated as users arrive, leave or go away.
+//! A room's live member list, which clients show beside the conversation.
+//!
+//! A client subscribes with [`WatchMembers`]. It receives a [`MembersUpdate`] at once, and another
+//! when users join, leave, or change their presence. Each update replaces the previous list.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -6,11 +9,12 @@ use serde::{Deserialize, Serialize};
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 
-/// The maximum number of users in an update. `who` lists all.
+/// The maximum number of users in a [`MembersUpdate`]. The request [`Who`](super::who::Who) lists
+/// all of them.
 pub const MEMBERS_SENT_MAX: usize = 100;
 
-/// Subscribes to the member list of an open room until the session closes it. `Done` follows the
-/// initial list.
+/// Subscribes to the member list of a room that the session has open. The subscription ends when
+/// the session closes the room. `Done` follows the initial list.
 #[request(4, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchMembers {
@@ -24,9 +28,9 @@ pub struct WatchMembers {
 pub struct MembersUpdate {
     /// The room.
     pub room: RoomId,
-    /// The total number of users.
+    /// The total number of users, including those who don't fit in `people`.
     pub count: u32,
-    /// How many are online and not away.
+    /// The number of users who are online and not away.
     pub here: u32,
     /// Up to [`MEMBERS_SENT_MAX`] users: online, then away, then offline. Each section is sorted by
     /// rank, founder first, and then by name.
@@ -40,27 +44,27 @@ pub struct Person {
     pub account: AccountId,
     /// The nickname.
     pub nick: String,
-    /// Member, op or founder.
+    /// The user's role in the room: member, moderator or founder.
     pub rank: Rank,
     /// The user's presence.
     pub state: State,
 }
 
-/// Whether a user is available.
+/// A user's presence: online, away or offline.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum State {
-    /// Attached.
+    /// The user is online, which means attached to any server.
     Here,
-    /// Attached, and marked as away.
+    /// The user is online, but has marked themselves as away.
     Away {
-        /// Since when, unix milliseconds.
+        /// When they went away, in Unix milliseconds.
         since_ms: u64,
         /// The reason, which may be empty.
         why: String,
     },
-    /// Not attached.
+    /// The user is offline.
     Gone {
-        /// Since when, unix milliseconds; 0 if no server knows.
+        /// When they went offline, in Unix milliseconds, or 0 if no server knows.
         since_ms: u64,
     },
 }

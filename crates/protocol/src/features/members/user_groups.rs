@@ -1,4 +1,8 @@
-//! User groups, such as `@on-call`. A group can be mentioned, and grants no access.
+//! User groups, such as `@on-call`. Mentioning a group notifies its members. A group grants no
+//! access to anything.
+//!
+//! Administrators create, change and remove groups. A group can also have *editors*: users who can
+//! change its members without being administrators.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -7,40 +11,41 @@ use crate::features::user_ref::UserRef;
 use crate::types::event::GROUP_MENTIONS_MAX;
 use crate::types::id::AccountId;
 
-/// The most groups in a chat.
+/// The maximum number of groups in a chat.
 pub const GROUPS_MAX: usize = 100;
-/// The most members of a group.
+/// The maximum number of members of a group.
 pub const MEMBERS_MAX: usize = GROUP_MENTIONS_MAX;
-/// The most users who can change a group's members, besides administrators.
+/// The maximum number of editors of a group.
 pub const EDITORS_MAX: usize = 16;
 
-/// Creates or changes a group. Its editors can only change its members.
+/// Creates or changes a user group. Administrators can change everything, and the group's editors
+/// only its members.
 ///
 /// - Response: `Done`.
 #[request(203, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct SetUserGroup {
-    /// Its name without `@`, which follows the rules of nicknames.
+    /// The group's name, without `@`. The rules for nicknames apply to it.
     pub name: String,
-    /// All its members, unless they stay.
+    /// The complete new list of members, or `None` to leave them unchanged.
     pub members: Option<Vec<UserRef>>,
-    /// All its editors, unless they stay.
+    /// The complete new list of editors, or `None` to leave them unchanged.
     pub editors: Option<Vec<UserRef>>,
 }
 
-/// Removes a group.
+/// Removes a user group.
 ///
 /// - Response: `Done`.
 #[request(204, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct RemoveUserGroup {
-    /// Its name.
+    /// The group's name.
     pub name: String,
 }
 
-/// Lists the groups.
+/// Lists the user groups.
 ///
 /// - Response: `UserGroups` (132), then `Done`.
 #[request(205, Reads, response = UserGroups)]
@@ -53,27 +58,28 @@ pub struct ListUserGroups {}
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct UserGroups {
-    /// The groups, by name.
+    /// The groups, sorted by name.
     pub groups: Vec<UserGroup>,
 }
 
-/// A group, with the nicknames of its users.
+/// A group's entry in [`UserGroups`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct UserGroup {
-    /// Its name.
+    /// The group's name, without `@`.
     pub name: String,
-    /// Whom a mention notifies.
+    /// The account and the nickname of each member.
     pub members: Vec<(AccountId, String)>,
-    /// Who can change its members, besides administrators.
+    /// The account and the nickname of each editor.
     pub editors: Vec<(AccountId, String)>,
 }
 
-/// The names of the groups, for completion. It is sent to an account's followers, once there has been a group.
+/// The names of the user groups, with which a client completes mentions. Once the chat has had a
+/// group, sessions that follow their account receive this.
 #[update(133)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct UserGroupNames {
-    /// Each name, with the number of members.
+    /// Each group's name, and its number of members.
     pub groups: Vec<(String, u8)>,
 }

@@ -1,4 +1,4 @@
-//! Custom emoji.
+//! Custom emoji: small images that users add to the chat, and that everyone can then use by name.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -10,15 +10,15 @@ use crate::types::image::ImageId;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CustomEmoji {
-    /// Its name, without the colons.
+    /// The name, without the colons.
     pub name: String,
-    /// Its image.
+    /// The ID by which a client loads the image.
     pub image: ImageId,
-    /// Who added it.
+    /// The user who added the emoji.
     pub creator: AccountId,
 }
 
-/// All custom emoji, by name.
+/// All custom emoji, sorted by name.
 #[update(84)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -34,7 +34,7 @@ pub struct EmojiList {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchEmoji;
 
-/// Adds a custom emoji. Answered by done.
+/// Adds a custom emoji.
 ///
 /// - Response: `Done`.
 #[request(136, Changes)]
@@ -43,18 +43,18 @@ pub struct WatchEmoji;
 pub struct AddEmoji {
     /// An unused name that passes [`is_emoji_name`](crate::types::annotation::is_emoji_name).
     pub name: String,
-    /// An image that passes [`check_image`](crate::types::image::check_image).
+    /// The bytes of an image file that passes [`check_image`](crate::types::image::check_image).
     #[serde(with = "serde_bytes")]
     pub image: Vec<u8>,
 }
 
-/// Removes a custom emoji. Messages and reactions then show its name. Answered by done.
+/// Removes a custom emoji. Messages and reactions that use it then show its name instead.
 ///
 /// - Response: `Done`.
 #[request(137, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct RemoveEmoji {
-    /// Its name.
+    /// The emoji's name, without the colons.
     pub name: String,
 }

@@ -1,16 +1,20 @@
-//! Setting a profile photo, and access to photos and custom emoji.
+//! Setting a profile photo, and loading photos and custom emoji in a browser.
+//!
+//! A browser loads these images over HTTP, outside its session. Their URLs therefore contain an
+//! [`ImageTicket`], which tells the server who is asking.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
-/// Replaces or removes the requester's photo. Answered by done.
+/// Replaces or removes the requester's profile photo.
 ///
 /// - Response: `Done`.
 #[request(133, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct SetPhoto {
-    /// An image that passes [`check_image`](crate::types::image::check_image), or `None` to remove the photo.
+    /// The bytes of an image file that passes [`check_image`](crate::types::image::check_image), or
+    /// `None` to remove the photo.
     #[serde(with = "serde_bytes")]
     pub image: Option<Vec<u8>>,
 }
@@ -22,13 +26,14 @@ pub struct SetPhoto {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetImageTicket;
 
-/// Lets a browser load `/images/TICKET/IMAGE_ID` from any server, while its user has access.
+/// A ticket with which a browser loads photos and custom emoji from `/images/TICKET/IMAGE_ID`. It
+/// works on any server, as long as the user has access.
 #[update(83)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ImageTicket {
-    /// The ticket.
+    /// The text that replaces `TICKET` in the URL.
     pub ticket: String,
-    /// When it expires, in Unix milliseconds. That is at least 12 hours ahead.
+    /// When the ticket expires, in Unix milliseconds. A new ticket lasts at least 12 hours.
     pub expires_ms: u64,
 }
