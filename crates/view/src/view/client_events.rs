@@ -1,7 +1,15 @@
 //! Handles what the servers send, and routes it to the parts of the view.
 //!
-//! A [`ClientEvent`] comes from the client state machine. It is a change of the connection, a new timeline entry, or the
-//! response to a request. A [`RawUpdate`] belongs to a feature, and each feature's type is tried until one can read it.
+//! There are two kinds of input, which both come from the client state machine:
+//!
+//! - A [`ClientEvent`] is a change of the connection, a new timeline entry, or the response to a
+//!   request. [`View::on_event`] handles these.
+//! - A [`RawUpdate`] is an update of one feature, still encoded. [`View::on_update`] tries the
+//!   `read` function of each update type, which returns `None` for an update of another type.
+//!
+//! This file also handles *live* entries: messages and other events that have just happened, as
+//! opposed to those in a page of history. A live entry is added to its timeline, may count as
+//! unread, and may notify the user.
 
 use chatty_protocol::client::{Attached, ClientEvent};
 use chatty_protocol::event::Body;
@@ -37,14 +45,16 @@ use crate::tr;
 use crate::translation::translate;
 use crate::view::View;
 
-/// What is needed to count a live entry as unread and to notify the user, after the entry has moved into its timeline.
+/// The facts about a live entry that decide how it counts as unread and whether it notifies the
+/// user. They are copied from the entry before it is moved into its timeline.
 struct Arrival {
-    /// The author's name, with any tag.
+    /// The author's nickname, with any tag such as "(bot)".
     nick: String,
-    /// The entry's text, after the label of its file if it has one.
+    /// The entry's text. If the entry has a file, the text starts with the file's label.
     text: String,
+    /// Whether the entry mentions the user in a way that their settings accept.
     mentions_me: bool,
-    /// Whether the conversation's timeline leaves the entry out.
+    /// Whether the conversation's timeline leaves the entry out when it is shown.
     is_hidden: bool,
 }
 
@@ -53,7 +63,9 @@ impl View {
     pub(super) fn on_event(&mut self, event: ClientEvent) {
         match event {
             ClientEvent::Attached(attached) => self.on_attached(&attached),
+            // The session has already updated its connection state.
             ClientEvent::Lost { .. } | ClientEvent::Unreachable { .. } => {}
+            // No server accepts writes, so the client holds the user's messages back.
             ClientEvent::Held { server, why: reason } => {
                 self.show_in_active(EntryKind::Error, connection::held(server.as_str(), &reason));
             }
@@ -61,6 +73,7 @@ impl View {
                 self.on_entry(&line);
                 self.conversations.on_topic(&line, &mut self.session);
             }
+            // One of the user's own messages is now stored or replicated.
             ClientEvent::Message(state) => self.conversations.on_delivery_state(
                 &state,
                 &mut self.files,
@@ -68,10 +81,12 @@ impl View {
                 &self.session,
             ),
             ClientEvent::Answered { ticket, answer } => {
+                // The request has succeeded, so the action behind it will never need a retry.
                 self.prompts.take_attempt(ticket);
                 self.on_answer(ticket, answer);
             }
             ClientEvent::Failed { ticket, failure } => self.on_attempt_failed(ticket, &failure),
+            // The user is no longer in a room that was open.
             ClientEvent::RoomClosed(closed) => {
                 if let Some(panel) = &mut self.attention.panel {
                     panel.forget(closed.room);
@@ -79,28 +94,35 @@ impl View {
                 self.conversations.on_closed(&closed, &self.session);
                 self.sync_imported();
             }
+            // The user was renamed elsewhere. `taken` is a wanted nickname that wasn't free.
             ClientEvent::Named { nick, taken } => {
                 self.show_in_active(EntryKind::Info, format::nick_changed(&nick, taken.as_deref()));
             }
             ClientEvent::Notice(text) => {
                 self.account.on_notice(text, &mut self.conversations, &self.session)
             }
-            ClientEvent::Unkept(text) => self.show_in_active(EntryKind::Error, text),
+            // The client can no longer store its outbox.
+            ClientEvent::Unkept(reason) => self.show_in_active(EntryKind::Error, reason),
             ClientEvent::Ended(_) => {
+                // Give up the input that waits for a login or a lookup, and save the view's state.
                 self.composer.discard_ahead(&mut self.conversations, &self.session);
                 self.keep();
             }
+            // The client has stored messages in its outbox, which changes nothing on screen.
             ClientEvent::Kept(_) => return,
         }
         self.changed = true;
     }
 
-    /// Starts a session on a server. Each part loads or resends what it needs there.
+    /// Handles the start of a session on a server. Each part of the view loads or resends what it
+    /// needs there.
     fn on_attached(&mut self, attached: &Attached) {
-        if self.session.attach_as(attached.account) {
+        let is_another_account = self.session.attach_as(attached.account);
+        if is_another_account {
             self.reset_for_new_account();
         }
 
+        // `attached.outage` is how long the client was without a server.
         let active = self.navigation.active_or_landing(&self.conversations);
         self.attach_attention(attached.outage);
         self.follower.on_attached(active, &mut self.conversations, &mut self.session);
@@ -167,6 +189,7 @@ impl View {
         self.people.on_update(update, &self.session);
         self.quotations.on_update(update);
         if self.session.has_activity() {
+            // Activity is the panel of the user's mentions, threads and saved messages.
             self.observe_update(update);
         }
 
@@ -190,24 +213,29 @@ impl View {
             self.account.on_wrong_codes(warning, &mut self.conversations, &self.session);
         } else if let Some(details) = RoomDetails::read(update) {
             on_room_details(details, &mut self.conversations, &self.session);
-        } else if let Some(pinned) = PinCount::read(update)
-            && let Some(conversation) =
-                self.conversations.get_mut(&ConversationId::Room(pinned.room))
+        } else if let Some(PinCount { room, lines: pin_count, .. }) = PinCount::read(update)
+            && let Some(conversation) = self.conversations.get_mut(&ConversationId::Room(room))
         {
-            conversation.pins = pinned.lines;
+            conversation.pins = pin_count;
         } else if let Some(marks) = DirectoryMarks::read(update) {
             self.account.on_directory_marks(marks);
-        } else if self.rooms.on_update(update, &self.conversations) {
-            self.account.mark_default_rooms(self.rooms.defaults());
-        } else if !self.offer_update_to_parts(update) {
-            self.account.on_update(update, &mut self.session);
+        } else {
+            self.offer_update_to_parts(update);
         }
         self.changed = true;
     }
 
-    /// Offers an update to each part that reads its own updates, until one takes it. Returns whether one did.
-    fn offer_update_to_parts(&mut self, update: &RawUpdate) -> bool {
-        self.preferences.on_update(update)
+    /// Offers an update to the parts that decode their own updates, until one takes it. Each call
+    /// handles the update if it knows the type, and returns whether it did.
+    fn offer_update_to_parts(&mut self, update: &RawUpdate) {
+        let is_about_rooms = self.rooms.on_update(update, &self.conversations);
+        if is_about_rooms {
+            // The update may have changed which rooms are the default ones.
+            self.account.mark_default_rooms(self.rooms.defaults());
+            return;
+        }
+
+        let is_handled = self.preferences.on_update(update)
             || self.rooms.panel.on_update(update, &mut self.conversations)
             || self.push.on_update(update)
             || self.calls.on_update(update, &mut self.session)
@@ -217,9 +245,13 @@ impl View {
             || self.on_user_group_update(update)
             || self.paging.on_update(update)
             || self.polls.on_update(update)
-            || self.route_message_update(update)
+            || self.route_message_update(update);
+        if !is_handled {
+            self.account.on_update(update, &mut self.session);
+        }
     }
 
+    /// Handles a change to the list of the account's conversations and their unread counts.
     fn on_conversations_update(&mut self, list: ConversationsUpdate) {
         self.announce_additions(&list);
         self.follower.on_conversations(
@@ -231,16 +263,17 @@ impl View {
             &mut self.session,
         );
         self.sync_imported();
-        self.on_first_room();
+        self.stop_waiting_for_room();
     }
 
+    /// Replaces a room's member list.
     fn on_members_update(&mut self, members: MembersUpdate) {
         self.account.sync_own_away(&members, &self.session);
 
-        let MembersUpdate { room, count, here, people, .. } = members;
+        let MembersUpdate { room, count: total, here: online, people, .. } = members;
         if let Some(conversation) = self.conversations.get_mut(&ConversationId::Room(room)) {
             let people = people.into_iter().map(Into::into).collect();
-            conversation.members = MemberList { total: count, online: here, people };
+            conversation.members = MemberList { total, online, people };
         }
     }
 
@@ -255,9 +288,11 @@ impl View {
         self.show_in_active(EntryKind::Info, text);
     }
 
-    /// Handles a live entry: a message or another event that has just arrived, as opposed to a page of history.
+    /// Handles a live entry. `line` is the entry in the form in which the server has sent it.
     fn on_entry(&mut self, line: &Line) {
         let me = self.session.me();
+
+        // This is `None` only for a nickname change, which belongs to no conversation.
         let conv = self.session.conversation_of(line);
         let Some(entry) = self.messages.entry_of(
             conv.unwrap_or_default(),
@@ -269,15 +304,17 @@ impl View {
             return;
         };
 
-        // Only a nickname change belongs to no conversation.
         let Some(conv) = conv else {
             self.conversations.on_nick_changed(line, entry);
             return;
         };
 
         self.rooms.panel.on_entry(conv, &entry);
-        if entry.target.as_deref().is_some_and(|(account, _)| *account == me) {
-            // A kick or a new role changes which reports the user has.
+
+        // The target is the user whom a moderator has acted on. A kick or a new role changes which
+        // reported messages that user may see.
+        let targets_me = entry.target.as_deref().is_some_and(|(account, _)| *account == me);
+        if targets_me {
             self.reports.load(&mut self.session);
         }
 
@@ -289,6 +326,7 @@ impl View {
 
         let arrival = self.arrival_of(&entry);
         let Some(is_new) = self.insert_live_entry(conv, line, entry, &arrival.nick) else { return };
+
         if is_message {
             self.typists.stop(conv, author);
             if is_new && author != me && !self.preferences.is_ignored(author) {
@@ -297,6 +335,7 @@ impl View {
         }
     }
 
+    /// Copies from a live entry what [`Self::count_and_notify`] needs.
     fn arrival_of(&self, entry: &RawEntry) -> Arrival {
         let nick = entry.author_label();
         let text = entry.labelled(&entry.text);
@@ -305,8 +344,8 @@ impl View {
         Arrival { nick, text, mentions_me, is_hidden: !self.preferences.is_wanted(entry) }
     }
 
-    /// Adds a live entry to its conversation's timeline and open thread. Returns whether the entry was new, or `None` if
-    /// there is no conversation to add it to.
+    /// Adds a live entry to its conversation's timeline and open thread. Returns whether the entry
+    /// was new to the timeline, or `None` if there is no conversation to add it to.
     fn insert_live_entry(
         &mut self,
         conv: ConversationId,
@@ -314,6 +353,7 @@ impl View {
         mut entry: RawEntry,
         author_nick: &str,
     ) -> Option<bool> {
+        // If this client has sent the message, its ticket identifies the outgoing entry for it.
         let is_own = line.event.actor == self.session.me();
         let ticket = if is_own { self.session.client().ticket_of(line.event.mid) } else { None };
         #[cfg(chatty_bugs)]
@@ -323,21 +363,26 @@ impl View {
         };
         let is_active = self.conversations.active_id() == Some(conv);
 
-        // While the front end is hidden its scroll position does not count, so a returning user
-        // finds the newest entries.
+        // The trimming below keeps the entries around this scroll position. There is none while the
+        // front end is hidden, so that a returning user finds the newest entries.
         let lowest_on_screen = self.reading.position_in(conv, &self.conversations);
         let conversation =
             conversation_for(conv, line, author_nick, &mut self.conversations, &self.session)?;
 
-        // The user's own message is already shown as outgoing, and takes the place of that entry.
-        if let Some(outgoing) =
-            ticket.and_then(|ticket| conversation.timeline.take_outgoing(ticket))
-        {
-            entry.id = outgoing.id;
-            entry.state = outgoing.state;
+        // The user's own message is already shown as an outgoing entry. The live entry replaces
+        // that one, and inherits its ID and its delivery state.
+        if let Some(ticket) = ticket {
+            let outgoing = conversation.timeline.take_outgoing(ticket);
+            if let Some(outgoing) = outgoing {
+                entry.id = outgoing.id;
+                entry.state = outgoing.state;
+            }
         }
+
+        // A reply makes the summary of its thread outdated.
         if let Some(reply) = entry.reply {
-            self.attention.summaries.invalidate(|root| root == reply.root.in_room(line.event.room));
+            let thread_root = reply.root.in_room(line.event.room);
+            self.attention.summaries.invalidate(|root| root == thread_root);
         }
 
         let key = line.key();
@@ -353,20 +398,24 @@ impl View {
         let entries_max = if is_active { ACTIVE_ENTRIES_MAX } else { conversation.entries_max };
         conversation.timeline.trim_around(entries_max, lowest_on_screen);
 
-        // The entry may quote a message that is not loaded, or have displaced one that is quoted.
+        // The entry may quote a message that is not loaded, or the trimming may have dropped one
+        // that is quoted. The refresher fetches such messages.
         if may_refer_to_messages(conversation) {
             self.messages.refresher.check(conv);
         }
         Some(is_new)
     }
 
-    /// Counts another user's new message as unread if the servers don't, and notifies the user if their settings say so.
+    /// Handles a new message from another user. Counts it as unread if the servers are too old to
+    /// do that, and notifies the user if their settings say so.
     fn count_and_notify(&mut self, conv: ConversationId, line: &Line, arrival: Arrival) {
         let Arrival { nick, text, mentions_me, is_hidden } = arrival;
         let key = line.key();
 
         let is_muted = self.preferences.is_muted(conv, &self.session);
         let is_direct = matches!(conv, ConversationId::Person(_));
+
+        // A direct message or a highlight word counts like a mention, unless it is muted.
         let counts_as_mention =
             mentions_me || (!is_muted && (is_direct || self.preferences.has_highlight(&text)));
         if self.follower.counts_locally()
@@ -383,13 +432,15 @@ impl View {
         }
 
         if self.session.has_activity() {
+            // With Activity, notifications take the same route as the alerts that servers send.
             self.alert_of(conv, line);
         } else {
+            let untruncated_summary = line.event.summary(usize::MAX).unwrap_or_default();
             let message = LastMessage {
                 key,
                 account: line.event.actor,
                 nick,
-                text: translate(&line.event.summary(usize::MAX).unwrap_or_default()),
+                text: translate(&untruncated_summary),
                 time_ms: line.event.wall_ms,
             };
             self.reading.notify(conv, message, &mut self.outputs, &mut self.conversations);
@@ -411,7 +462,8 @@ impl View {
         self.conversations.outbox.iter().map(|(ticket, _)| ticket).find(has_text)
     }
 
-    /// Handles an update if it is about messages, and returns whether it was.
+    /// Handles an update if it is about messages, typing, search results or files. Returns whether
+    /// it was.
     fn route_message_update(&mut self, received: &RawUpdate) -> bool {
         if let Some(update) = MessageUpdate::read(received) {
             self.messages.on_update(
@@ -446,7 +498,8 @@ impl View {
     }
 }
 
-/// The conversation for a live entry, which is added to the list if necessary. `None` for a room whose name is unknown.
+/// The conversation for a live entry, which is added to the list if necessary. Returns `None` for a
+/// room that is not listed and whose name is unknown.
 fn conversation_for<'a>(
     conv: ConversationId,
     line: &Line,
@@ -456,12 +509,14 @@ fn conversation_for<'a>(
 ) -> Option<&'a mut Conversation> {
     Some(match conv {
         ConversationId::Room(room) if !conversations.contains_key(&conv) => {
-            // Either a program opened the room outside this view, or the room was just closed.
+            // Either a program opened the room through the client and not through this view, or the
+            // room was just closed.
             let name = session.client().room_name(room)?;
             conversations.get_or_insert(conv, name)
         }
         // The room is listed, so the name isn't used.
         ConversationId::Room(_) => conversations.get_or_insert(conv, ""),
+        // A direct conversation is named after the other user, who is the author or the recipient.
         ConversationId::Person(peer) if peer == line.event.actor => {
             conversations.get_or_insert(conv, author_nick)
         }
@@ -469,7 +524,8 @@ fn conversation_for<'a>(
     })
 }
 
-/// Whether a quote, a thread, the composer or a list of pins or files may refer to messages of this conversation.
+/// Whether anything may refer to messages of this conversation: a reply's quote, the open thread,
+/// an edit or reply in the composer, or a list of pins or files.
 fn may_refer_to_messages(conversation: &Conversation) -> bool {
     conversation.timeline.had_replies()
         || conversation.thread.is_some()

@@ -1,7 +1,15 @@
-//! Executes the user's actions and commands.
+//! Executes the user's actions and commands, by handing each to the part of the view that owns it.
 //!
-//! An [`Action`] is what a front end sends for a click or a keystroke. A command is a [`ParsedInput`], which usually
-//! comes from text that the user has submitted. Each has one large `match` here, which hands it to a part of the view.
+//! An [`Action`] is what a front end sends for a click or a keystroke, and [`View::act`] dispatches
+//! it. A *command* is a [`ParsedInput`], which [`View::execute`] dispatches. It usually comes from
+//! submitted text such as `/join tea`, but a dialog or a menu can produce one too.
+//!
+//! Both dispatchers are one large `match`, followed by the handlers that belong nowhere else. The
+//! variants are documented at their definitions. The child modules handle the commands about
+//! Activity and notifications, those that imitate IRC clients, and those about messages.
+//!
+//! A command that needs a server sends a request with a [`RequestPurpose`], which decides how
+//! `responses.rs` handles the response. With the purpose `Nothing`, only a failure is shown.
 
 mod attention;
 mod irc_compat;
@@ -19,27 +27,30 @@ use chatty_protocol::types::summary::Title;
 use crate::account::invitations::run_invitations;
 use crate::commands::grammar::{self, ParsedInput};
 use crate::commands::moderation::run_moderation;
+use crate::commands::preferences::highlight;
 use crate::commands::rooms::{rename_room, run_new_room};
 use crate::commands::{help, restrictions, typed};
 use crate::conversations::send_options::SendOptions;
 use crate::messages::actions::{delete_entry, pin_entry, pinned_text, react, show_link};
 use crate::messages::thread::load_older_replies;
-use crate::requests::account::AccountCommand;
-use crate::{quotations, tr};
-
-use crate::commands::preferences::highlight;
 use crate::model::{
     Action, CallAction, ConversationId, EntryId, EntryKind, LinkAction, PollAction, Request,
     group_title,
 };
 use crate::reading::send_marks;
 use crate::requests::RequestPurpose;
+use crate::requests::account::AccountCommand;
 use crate::view::View;
+use crate::{quotations, tr};
 
 impl View {
-    /// Performs an action, and records meanwhile whether it comes from the thread's composer.
+    /// Performs an action.
+    ///
+    /// An open thread has a composer of its own. While the action runs, `attention.is_in_thread`
+    /// tells the handlers whether it comes from that composer.
     pub(super) fn act(&mut self, action: Action) {
         let is_in_thread = match action {
+            // These actions come from the thread's composer, provided that a thread is open.
             Action::InThread(_) | Action::ReplyInThread(_) | Action::SubmitInThread => {
                 self.conversations.thread_reply().is_some()
             }
@@ -47,11 +58,12 @@ impl View {
         };
 
         // One action can perform another, so the outer action's value is restored afterwards.
-        let outer = std::mem::replace(&mut self.attention.is_in_thread, is_in_thread);
+        let was_in_thread = std::mem::replace(&mut self.attention.is_in_thread, is_in_thread);
         self.perform(action);
-        self.attention.is_in_thread = outer;
+        self.attention.is_in_thread = was_in_thread;
     }
 
+    /// Hands an action to its handler.
     fn perform(&mut self, action: Action) {
         match action {
             Action::Attention(action) => self.act_on_attention(action),
@@ -62,13 +74,17 @@ impl View {
             Action::Submit => self.submit(),
             Action::SubmitConfirmed => self.submit_draft(),
             Action::RunCommand(text) => self.run_without_composer(self.parse(&text)),
+            // If the user already has a group with these people, no request is needed.
             Action::Request(Request::OpenGroup(nicks))
                 if let Some(conv) = self.rooms.group_with(&nicks, &self.conversations) =>
             {
                 self.go_to(conv)
             }
-            Action::Request(request) => self
-                .run_without_composer(typed::command(request).unwrap_or_else(ParsedInput::Invalid)),
+            // A `Request` comes from a dialog or a menu, and runs as the equivalent command.
+            Action::Request(request) => {
+                let command = typed::command(request).unwrap_or_else(ParsedInput::Invalid);
+                self.run_without_composer(command);
+            }
             Action::Account(account_action) => self.account.run_action(
                 account_action,
                 &mut self.composer,
@@ -119,6 +135,8 @@ impl View {
             }
             Action::MarkRead(id) => self.on_entry_shown(id),
             Action::LoadOlder => self.conversations.load_older(&mut self.session),
+            // With Activity, the view can jump straight to the divider above the first unread
+            // message. Without it, the view loads older pages until it has reached that message.
             Action::LoadFirstUnread if self.session.has_activity() => {
                 self.navigation.go_to_divider()
             }
@@ -129,6 +147,7 @@ impl View {
             ),
             Action::Retry(id) => self.resend(id),
             Action::Dismiss(id) => self.dismiss_entry(id),
+            // A message that still waits in the outbox is simply taken out of it.
             Action::DeleteMessage(id) if self.unsent(id).is_some() => self.withdraw_unsent(id),
             Action::DeleteMessage(id) => {
                 delete_entry(id, &mut self.conversations, &mut self.session)
@@ -147,9 +166,11 @@ impl View {
                 self.conversations.cancel_composer_mode();
                 self.composer.save_later(&self.session);
             }
+            // These return whether the text was accepted, and show their own errors.
             Action::Edit(id, text) => _ = self.edit(id, &text),
             Action::Reply(id, text) => _ = self.reply_to_entry(id, &text),
             Action::ToggleReaction(id, emoji) => {
+                // `None` toggles the reaction, whereas `Some` would say whether to add it.
                 react(id, &emoji, None, &mut self.conversations, &mut self.session)
             }
             Action::OpenThread(id) => {
@@ -209,7 +230,7 @@ impl View {
     /// Sets the composer's text to what the user has typed.
     fn type_draft(&mut self, text: String) {
         if text != self.composer.draft(&self.conversations) {
-            self.stay_for_typing();
+            self.cancel_links_for_typing();
         }
 
         // Apps add commands of their own, so they are reloaded when the user starts to type one.
@@ -227,24 +248,33 @@ impl View {
     fn open_by_name(&mut self, name: &str) {
         match name.strip_prefix('@') {
             Some(nick) => {
-                self.composer.look_up_user(nick, None, &mut self.conversations, &mut self.session)
+                let message = None;
+                self.composer.look_up_user(
+                    nick,
+                    message,
+                    &mut self.conversations,
+                    &mut self.session,
+                )
             }
             None => self.go_to_room(name.trim_start_matches('#')),
         }
     }
 
-    /// Performs an action on a call, after sending the message that announces the call if one is needed.
+    /// Performs an action on a call. If the action starts a new call, a message that announces the
+    /// call is sent first.
     fn act_on_call(&mut self, action: CallAction) {
         if let Some((conv, text)) =
             self.calls.announcement(&action, &self.conversations, &self.session)
         {
             let options = SendOptions { kind: Kind::Call, ..SendOptions::default() };
-            self.send_part(conv, &text, options, None);
+            let file = None;
+            self.send_part(conv, &text, options, file);
         }
         self.calls.act(action, &mut self.session);
     }
 
-    /// Marks the timeline as read up to this entry, and loads the next page if the entry is the last one loaded.
+    /// Marks the timeline as read up to the entry `id`. If that is the last loaded entry and newer
+    /// ones exist, also loads the next page.
     fn on_entry_shown(&mut self, id: EntryId) {
         self.reading.mark_shown(
             id,
@@ -261,7 +291,8 @@ impl View {
         );
     }
 
-    /// Removes an entry that no server has stored, such as a note or a failed message.
+    /// Removes a local entry, such as a note or a failed message. An entry that a server has stored
+    /// has a key, and is not removed.
     fn dismiss_entry(&mut self, id: EntryId) {
         if let Some(conversation) = self.conversations.active_mut()
             && conversation.timeline.get(id).is_some_and(|entry| entry.key.is_none())
@@ -280,7 +311,8 @@ impl View {
 
     /// Parses a text that was typed in the active conversation.
     pub(super) fn parse(&self, text: &str) -> ParsedInput {
-        // This comes before the grammar, which would misread the spaces in a group's title.
+        // `/join` also accepts a group's title. Try that first, because the grammar would split the
+        // title at its spaces.
         if let Some(title) = text.trim().strip_prefix("/join ")
             && let Some(name) = self.name_behind_title(title)
         {
@@ -288,29 +320,33 @@ impl View {
         }
 
         match (grammar::parse(text), self.conversations.active()) {
+            // IRC users may type `/topic #tea text`, where `#tea` is not part of the topic.
             (ParsedInput::Topic(topic), Some(room)) => {
-                ParsedInput::Topic(irc_compat::topic_of(&room.name, topic))
+                ParsedInput::Topic(irc_compat::topic_without_room_name(&room.name, topic))
             }
             (input, _) => input,
         }
     }
 
-    /// The generated name of the conversation with this title. A group's title is made of its members' names.
+    /// The room name of the listed group whose title is `typed`, if there is one.
+    ///
+    /// A group's room name is generated. Users see its title instead, which lists its members.
     fn name_behind_title(&self, typed: &str) -> Option<String> {
-        let typed = typed.trim().trim_start_matches('#').to_lowercase();
+        let title = typed.trim().trim_start_matches('#').to_lowercase();
 
-        // No room's name has a space, so a text with one can't be meant as a name.
-        if !typed.contains(' ') {
+        // A text without a space may be a room's name, which takes precedence. No name has a space.
+        if !title.contains(' ') {
             return None;
         }
 
         self.conversations
             .iter()
-            .find(|(conv, _)| self.has_group_title(**conv, &typed))
+            .find(|(conv, _)| self.has_group_title(**conv, &title))
             .map(|(_, conversation)| conversation.name.clone())
     }
 
-    /// Whether a conversation is a group with this title, with or without its members' tags, such as "(bot)".
+    /// Whether `conv` is a group with this title. The title may include or leave out the tags that
+    /// follow some members' names, such as "(bot)".
     fn has_group_title(&self, conv: ConversationId, lowercase_title: &str) -> bool {
         let Some(others) = self.rooms.group(conv, &self.session) else { return false };
 
@@ -324,12 +360,14 @@ impl View {
     /// Executes a command that did not come from the composer.
     fn run_without_composer(&mut self, command: ParsedInput) {
         if let Some(active) = self.conversations.active_id() {
+            // A failed command puts `draft` into the composer, so pass what is already there.
             let draft = self.composer.draft(&self.conversations).to_owned();
             self.execute(active, command, &draft);
         }
     }
 
-    /// Executes a command in the active conversation. `draft` goes back into the composer if a message can't be sent.
+    /// Executes a command in the `active` conversation. `draft` is the text that the user has
+    /// submitted, which goes back into the composer if a message can't be sent.
     pub(super) fn execute(&mut self, active: ConversationId, input: ParsedInput, draft: &str) {
         self.account.login_step.on_input(&input);
         if !matches!(input, ParsedInput::Account(AccountCommand::Password(_))) {
@@ -337,10 +375,12 @@ impl View {
             self.account.cancel_password_change();
         }
 
-        let active_room = self.name_of_room(active);
+        let active_room_name = self.name_of_room(active);
         match input {
             ParsedInput::Nothing => {}
             ParsedInput::Text(text) => self.send_or_restore_draft(active, &text, draft),
+            // A marked message starts with `/me` or `/notice`. That prefix is its `mark`, and is
+            // sent as part of its text. As on IRC, a notice may name its recipient first.
             ParsedInput::Marked(Manner::Notice, text)
                 if let Some((nick, text)) = self.notice_to_user(&text) =>
             {
@@ -370,7 +410,8 @@ impl View {
             ),
             ParsedInput::Leave(None) => self.leave(active),
             ParsedInput::Leave(Some(name)) => self.leave(self.conversations.named(&name)),
-            ParsedInput::Close => self.close(active),
+            ParsedInput::Close => self.close_if_direct(active),
+            // These two are `/msg` to a user and `/msg` to a room.
             ParsedInput::Person(nick, text) => {
                 self.composer.look_up_user(&nick, text, &mut self.conversations, &mut self.session)
             }
@@ -379,7 +420,7 @@ impl View {
             ParsedInput::Nick(nick) => {
                 self.session.request(active, RequestPurpose::Nick, ClientRequest::Nick { nick })
             }
-            ParsedInput::Who(name) => match name.or(active_room) {
+            ParsedInput::Who(name) => match name.or(active_room_name) {
                 Some(room) => {
                     self.session.request(active, RequestPurpose::Who, ClientRequest::Who { room })
                 }
@@ -408,7 +449,7 @@ impl View {
                 &mut self.conversations,
                 &mut self.session,
             ),
-            ParsedInput::SwitchTo(name) => self.go_in_list(&name),
+            ParsedInput::SwitchTo(name) => self.switch_to_listed(&name),
             ParsedInput::Clear => self.conversations.clear_notes(active),
             ParsedInput::Admit(nick, room) => self.admit_to_room(active, &room, nick),
             ParsedInput::Register(name, Some(password)) => {
@@ -467,6 +508,7 @@ impl View {
             ParsedInput::ChatName(name) => {
                 self.account.run_chat_name(active, name, &mut self.conversations, &mut self.session)
             }
+            // These commands are about the whole cluster: its owner, invitations, users and rooms.
             ParsedInput::Own(_)
             | ParsedInput::Accept(_)
             | ParsedInput::Link(_)
@@ -479,14 +521,15 @@ impl View {
                 &mut self.conversations,
                 &mut self.session,
             ),
+            // These commands work only in a room, and not in a direct conversation.
             ParsedInput::Topic(_)
             | ParsedInput::Kick(..)
             | ParsedInput::Role(..)
             | ParsedInput::Pins
             | ParsedInput::Pin(..)
-            | ParsedInput::Rename(_) => match (active, active_room) {
-                (ConversationId::Room(id), Some(room)) => {
-                    self.execute_in_room(active, id, room, input)
+            | ParsedInput::Rename(_) => match (active, active_room_name) {
+                (ConversationId::Room(room_id), Some(room_name)) => {
+                    self.execute_in_room(active, room_id, room_name, input)
                 }
                 _ => self.conversations.show_needs_room(active, &self.session),
             },
@@ -505,12 +548,14 @@ impl View {
 
     /// Sends a message. If that isn't possible, `draft` goes back into the composer.
     fn send_or_restore_draft(&mut self, conv: ConversationId, text: &str, draft: &str) {
-        if !self.send_message(conv, text) {
+        let is_accepted = self.send_message(conv, text);
+        if !is_accepted {
             self.composer.set_draft(draft.to_owned(), &mut self.conversations, &self.session);
         }
     }
 
-    /// Shows the help on one subject, or else the commands for the user's role.
+    /// Shows the help on the subject `about`. Without a subject, lists the commands that the user's
+    /// role allows.
     fn show_help(&mut self, conv: ConversationId, about: Option<&str>) {
         let text = match about {
             None => help::text(&help::for_rank(self.conversations.rank_in_active())),
@@ -521,44 +566,46 @@ impl View {
         self.show_note(conv, EntryKind::Info, format!("```\n{text}\n```"));
     }
 
-    /// Executes a command about the active room, whose name is `room`.
+    /// Executes a command about the `active` room. Some requests name a room by its ID, and others
+    /// by its name.
     fn execute_in_room(
         &mut self,
         active: ConversationId,
-        id: RoomId,
-        room: String,
+        room_id: RoomId,
+        room_name: String,
         input: ParsedInput,
     ) {
         match input {
             ParsedInput::Topic(text) => {
+                // Without a text, the request reads the topic, and the response has to be shown.
                 let purpose =
                     if text.is_none() { RequestPurpose::Topic } else { RequestPurpose::Nothing };
-                self.session.request(active, purpose, ClientRequest::Topic { room, text });
+                let request = ClientRequest::Topic { room: room_name, text };
+                self.session.request(active, purpose, request);
             }
             ParsedInput::Kick(nick, reason) => {
-                self.session.request(
-                    active,
-                    RequestPurpose::Nothing,
-                    ClientRequest::Kick { room, nick, reason },
-                );
+                let request = ClientRequest::Kick { room: room_name, nick, reason };
+                self.session.request(active, RequestPurpose::Nothing, request);
             }
-            ParsedInput::Role(nick, rank) => self.session.request(
-                active,
-                RequestPurpose::Nothing,
-                ClientRequest::Role { room, nick, rank },
-            ),
-            ParsedInput::Rename(name) => rename_room(active, id, &name, &mut self.session),
+            ParsedInput::Role(nick, rank) => {
+                let request = ClientRequest::Role { room: room_name, nick, rank };
+                self.session.request(active, RequestPurpose::Nothing, request);
+            }
+            ParsedInput::Rename(name) => rename_room(active, room_id, &name, &mut self.session),
             ParsedInput::Pins => {
-                self.session.request_feature(active, RequestPurpose::Pins, &ListPins { room: id })
+                let request = ListPins { room: room_id };
+                self.session.request_feature(active, RequestPurpose::Pins, &request);
             }
             ParsedInput::Pin(words, switch) => {
-                self.pin_last_match(active, id, words.as_deref(), switch)
+                self.pin_last_match(active, room_id, words.as_deref(), switch)
             }
+            // `execute` passes no other command.
             _ => {}
         }
     }
 
-    /// Pins or unpins the last loaded message, or the last one that contains `words`.
+    /// Pins the last loaded message, or the last one that contains `words`. With [`Switch::Off`],
+    /// unpins that message instead.
     fn pin_last_match(
         &mut self,
         active: ConversationId,

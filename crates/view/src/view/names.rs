@@ -1,5 +1,14 @@
-//! Names after `@`: turns the full names that a user types into nicknames, and keeps a mention on
-//! its user after a rename.
+//! Rewrites the names that follow an `@` in a message. Servers recognise a mention only by a
+//! nickname, whereas users often know each other by their full names.
+//!
+//! - Before a message is sent, a full name or a first name becomes its user's nickname, so that
+//!   `@Ann Lee` goes out as `@alee`. A name that may mean several users stays as it is, and the
+//!   sender gets a warning.
+//! - Before a message is shown, the nickname of a mentioned user who has been renamed since is
+//!   replaced with their current one. This uses the account that the server recorded for each
+//!   mention when it accepted the message.
+//!
+//! All lengths in this file are in bytes.
 
 use std::borrow::Cow;
 
@@ -11,65 +20,105 @@ use chatty_protocol::types::strings::name::fold;
 use super::View;
 use super::outgoing::Prepared;
 use crate::attention::mentions::retain_highlights;
+use crate::conversations::entry_text::as_typed;
 use crate::conversations::timeline::RawEntry;
-use crate::model::{Author, ConversationId, TimelineEntry};
+use crate::model::{Author, ConversationId, MemberList, TimelineEntry};
 use crate::tr;
 
-/// How many users a question lists.
+/// The most users that the warning about an ambiguous name lists.
 const CHOICES_MAX: usize = 5;
 
-/// A user who can be named.
+/// A user whom a typed name may mean.
 struct Candidate<'a> {
     nick: &'a str,
     /// The full name, which is empty if the user's profile is not loaded.
     name: &'a str,
+    /// Whether the user is a member of the conversation to which the message goes.
     is_member: bool,
     /// Whether the full name could be taken for another user's.
     has_namesake: bool,
 }
 
-/// What follows an `@`.
-enum Meaning<'a> {
-    /// This many bytes stand for a nickname.
-    Nick(usize, &'a str),
-    /// This many bytes may stand for any of these users.
-    Unclear(usize, Vec<&'a Candidate<'a>>),
+/// All users whom a name that is typed in one conversation may mean.
+struct Candidates<'a> {
+    users: Vec<Candidate<'a>>,
+    /// Whether `users` has every member of the conversation, each with their full name.
+    knows_all_members: bool,
 }
 
-/// Replaces what follows each `@` that can start a mention. `replace` gets the text after the `@`,
-/// and returns how many bytes to replace, and their replacement. Code spans and blocks stay
-/// unchanged.
+/// A change to the text after an `@`: its first `length` bytes become `nick`.
+struct Replacement<'a> {
+    length: usize,
+    nick: &'a str,
+}
+
+/// What the name after an `@` means.
+enum Meaning<'a> {
+    /// The name means exactly one user, and is replaced with their nickname.
+    Unique(Replacement<'a>),
+    /// The name, which has `length` bytes, may mean any of `users`. They may be only one user, who
+    /// is not known to be the only one with that name.
+    Ambiguous { length: usize, users: Vec<&'a Candidate<'a>> },
+}
+
+/// How well a user's name matches the text after an `@`. A longer match is greater. Among equally
+/// long matches, that of a member is greater.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct MatchQuality {
+    length: usize,
+    is_member: bool,
+}
+
+/// A mention in a message that has been sent.
+struct SentMention<'a> {
+    /// The nickname in the message's text.
+    sent_nick: String,
+    /// The user's current nickname, if it is known and differs from `sent_nick`.
+    new_nick: Option<&'a str>,
+    account: AccountId,
+}
+
+/// Copies a text, and replaces names that follow an `@`. An `@` in code, in a URL or in the middle
+/// of a word is skipped.
+///
+/// `replace` gets all of the text after an `@`, and returns `None` to leave that name as it is.
 fn replace_names<'a>(
     text: &str,
-    mut replace: impl FnMut(&str) -> Option<(usize, &'a str)>,
+    mut replace: impl FnMut(&str) -> Option<Replacement<'a>>,
 ) -> String {
     let mut result = String::new();
     let mut rest = text;
-    while let Some(at) = rest.find(['@', '`']) {
-        result.push_str(&rest[..at]);
-        rest = &rest[at..];
+    while let Some(index) = rest.find(['@', '`']) {
+        result.push_str(&rest[..index]);
+        rest = &rest[index..];
 
-        let Some(after) = rest.strip_prefix('@') else {
+        let Some(after_at) = rest.strip_prefix('@') else {
+            // A backtick starts code, which is copied as it is.
             let length = code_length(rest);
             result.push_str(&rest[..length]);
             rest = &rest[length..];
             continue;
         };
 
-        let word = result.rsplit(char::is_whitespace).next().unwrap_or_default();
-        let is_inside_word_or_url = word.ends_with(char::is_alphanumeric) || word.contains("://");
+        let word_before = result.rsplit(char::is_whitespace).next().unwrap_or_default();
+        let is_inside_word_or_url =
+            word_before.ends_with(char::is_alphanumeric) || word_before.contains("://");
         result.push('@');
-        rest = after;
-        if !is_inside_word_or_url && let Some((length, name)) = replace(after) {
-            result.push_str(name);
-            rest = &after[length..];
+        rest = after_at;
+        if is_inside_word_or_url {
+            continue;
+        }
+
+        if let Some(Replacement { length, nick }) = replace(after_at) {
+            result.push_str(nick);
+            rest = &after_at[length..];
         }
     }
     result + rest
 }
 
-/// The length of the code at the start of a text, including its backticks. If they are never
-/// closed, it is the length of the opening ones.
+/// The length of the code span or code block at the start of `text`, including the backticks on
+/// both sides. If the code is never closed, this is the length of the opening backticks alone.
 fn code_length(text: &str) -> usize {
     let inner = text.trim_start_matches('`');
     let fence = &text[..text.len() - inner.len()];
@@ -79,12 +128,17 @@ fn code_length(text: &str) -> usize {
     }
 }
 
-/// The length of a name at the start of a text, if it is there as whole words, ignoring case.
-fn length_of(name: &str, text: &str) -> Option<usize> {
-    let end = text.char_indices().nth(name.chars().count()).map_or(text.len(), |(at, _)| at);
-    let mut after = text[end..].chars();
-    let word_continues = match after.next() {
-        Some('-' | '_' | '.' | '~') => after.next().is_some_and(char::is_alphanumeric),
+/// If `text` starts with `name` as whole words, ignoring case, returns the length of that start.
+fn match_length(name: &str, text: &str) -> Option<usize> {
+    // Take as many characters as `name` has. In another case, they may have more or fewer bytes.
+    let name_chars = name.chars().count();
+    let end = text.char_indices().nth(name_chars).map_or(text.len(), |(index, _)| index);
+
+    // Punctuation continues the word only if a letter or a digit follows it. So "ann" matches
+    // "ann." but not "ann.lee".
+    let mut following = text[end..].chars();
+    let word_continues = match following.next() {
+        Some('-' | '_' | '.' | '~') => following.next().is_some_and(char::is_alphanumeric),
         next => next.is_some_and(char::is_alphanumeric),
     };
 
@@ -93,41 +147,62 @@ fn length_of(name: &str, text: &str) -> Option<usize> {
     is_match.then_some(end)
 }
 
-/// Works out whom the text after an `@` names. Returns `None` if it needs no change.
+/// Matches the start of `text` against a user's full name, or else against their first name. Only
+/// members can be named by their first name. Returns `None` if neither matches.
+fn match_user(user: &Candidate<'_>, text: &str) -> Option<MatchQuality> {
+    let length = match match_length(user.name, text) {
+        Some(length) => length,
+        None if user.is_member => {
+            let first_name = user.name.split(' ').next()?;
+            match_length(first_name, text)?
+        }
+        None => return None,
+    };
+    Some(MatchQuality { length, is_member: user.is_member })
+}
+
+/// Works out whom the start of `text` names, where `text` is what follows an `@`. Returns `None` if
+/// there is nothing to replace or to warn about: the text starts with a plain nickname, with a
+/// mention of the whole room such as `@here`, or with no known name.
 ///
-/// `knows_all` says whether the users include all members, without which no first name is known to
-/// be unique.
-fn meaning<'a>(text: &str, users: &'a [Candidate<'a>], knows_all: bool) -> Option<Meaning<'a>> {
-    // A nickname comes first. Otherwise the name "Dan Please" would take the mention in "@dan
-    // please".
-    if let Some(user) = users.iter().find(|user| length_of(user.nick, text).is_some()) {
-        let length = length_of(user.name, text).filter(|length| *length > user.nick.len())?;
-        return Some(Meaning::Nick(length, user.nick));
+/// Without `knows_all_members`, no first name is known to be unique.
+fn meaning<'a>(
+    text: &str,
+    users: &'a [Candidate<'a>],
+    knows_all_members: bool,
+) -> Option<Meaning<'a>> {
+    // A nickname takes precedence. Otherwise a user called "Dan Please" would get the mention in
+    // "@dan please".
+    if let Some(user) = users.iter().find(|user| match_length(user.nick, text).is_some()) {
+        // The text may go on with the rest of that same user's full name, as in "@Dan Roe" for
+        // `dan`. Only then is there something to replace.
+        let length = match_length(user.name, text)?;
+        let replacement = Replacement { length, nick: user.nick };
+        return (length > user.nick.len()).then_some(Meaning::Unique(replacement));
     }
-    if RoomMention::NAMES.iter().any(|(name, _)| length_of(name, text).is_some()) {
+    if RoomMention::NAMES.iter().any(|(name, _)| match_length(name, text).is_some()) {
         return None;
     }
 
-    let matches = users.iter().filter_map(|user| {
-        let first = user.name.split(' ').next().filter(|_| user.is_member);
-        let length = length_of(user.name, text).or_else(|| length_of(first?, text))?;
-        Some(((length, user.is_member), user))
-    });
+    let best = users.iter().filter_map(|user| match_user(user, text)).max()?;
+    let best_users: Vec<_> =
+        users.iter().filter(|user| match_user(user, text) == Some(best)).collect();
+    let length = best.length;
 
-    // The longest match wins. Among equally long ones, members win.
-    let best @ (length, is_member) = matches.clone().map(|(rank, _)| rank).max()?;
-    let found: Vec<_> = matches.filter(|(rank, _)| *rank == best).map(|(_, user)| user).collect();
-    if let [user] = found[..] {
-        let is_full_name = length_of(user.name, text) == Some(length);
-        if (knows_all && is_member) || (is_full_name && !user.has_namesake) {
-            return Some(Meaning::Nick(length, user.nick));
+    // Even a single match is not enough if a user who isn't loaded could match equally well.
+    if let [user] = best_users[..] {
+        let is_only_such_member = knows_all_members && user.is_member;
+        let is_full_name = match_length(user.name, text) == Some(length);
+        let is_unique_full_name = is_full_name && !user.has_namesake;
+        if is_only_such_member || is_unique_full_name {
+            return Some(Meaning::Unique(Replacement { length, nick: user.nick }));
         }
     }
-    Some(Meaning::Unclear(length, found))
+    Some(Meaning::Ambiguous { length, users: best_users })
 }
 
-/// The warning that `typed` may mean any of these users.
-fn unclear_name_question(typed: &str, users: &[&Candidate<'_>]) -> String {
+/// The warning that the name `typed` may mean any of `users`.
+fn ambiguous_name_warning(typed: &str, users: &[&Candidate<'_>]) -> String {
     let choices =
         users.iter().take(CHOICES_MAX).map(|user| format!("@{} ({})", user.nick, user.name));
     tr!(
@@ -139,131 +214,163 @@ fn unclear_name_question(typed: &str, users: &[&Candidate<'_>]) -> String {
 }
 
 impl View {
-    /// Replaces each name that can mean only one user with their nickname. The warning is about the
-    /// first name that is ambiguous. Front ends without profiles show only nicknames, so their
-    /// texts stay as they are.
-    pub(super) fn with_nicks(&self, conv: ConversationId, text: &str) -> Prepared {
-        let Some(conversation) = self.conversations.get(&conv).filter(|_| text.contains('@'))
-        else {
-            return Prepared { text: text.to_owned(), warning: None };
+    /// Replaces each name after an `@` with its user's nickname, if it can mean only one user. The
+    /// result's warning is about the first ambiguous name.
+    ///
+    /// Full names come from loaded profiles, so nothing changes in a front end without profiles.
+    pub(super) fn replace_names_with_nicks(&self, conv: ConversationId, text: &str) -> Prepared {
+        let conversation = match self.conversations.get(&conv) {
+            Some(conversation) if text.contains('@') => conversation,
+            _ => return Prepared { text: text.to_owned(), warning: None },
         };
 
-        let members = &conversation.members;
-        let is_member = |account| {
-            conv == ConversationId::Person(account)
-                || members.people.iter().any(|member| member.account == account)
+        let Candidates { users, knows_all_members } =
+            self.mention_candidates(conv, &conversation.members);
+        let starts_with_user_group = |after_at: &str| {
+            self.user_groups.names.iter().any(|(name, _)| match_length(name, after_at).is_some())
         };
+
+        let mut warning = None;
+        let text = replace_names(text, |after_at| {
+            let found = meaning(after_at, &users, knows_all_members)?;
+
+            // A mention of a user group stays, even if a user's name matches too.
+            if starts_with_user_group(after_at) {
+                return None;
+            }
+
+            match found {
+                Meaning::Unique(replacement) => Some(replacement),
+                Meaning::Ambiguous { length, users: choices } => {
+                    warning.get_or_insert(ambiguous_name_warning(&after_at[..length], &choices));
+                    None
+                }
+            }
+        });
+        Prepared { text, warning }
+    }
+
+    /// The users whom a name that is typed in `conv` may mean: everyone whose profile is loaded,
+    /// followed by the rest of the conversation's `members`.
+    fn mention_candidates<'a>(
+        &'a self,
+        conv: ConversationId,
+        members: &'a MemberList,
+    ) -> Candidates<'a> {
         let mut profiles: Vec<_> = self.people.known().collect();
         profiles.sort_by_key(|profile| profile.account);
         profiles.dedup_by_key(|profile| profile.account);
 
-        let is_loaded =
+        let has_profile =
             |account| profiles.binary_search_by_key(&account, |profile| profile.account).is_ok();
-        let knows_all = members.people.len() >= members.total as usize
-            && members.people.iter().all(|member| is_loaded(member.account));
-        let unloaded = members.people.iter().filter(|member| !is_loaded(member.account));
-        let unloaded = unloaded.map(|member| Candidate {
-            nick: &member.nick,
-            name: "",
-            is_member: true,
-            has_namesake: false,
-        });
+        let is_member = |account| {
+            conv == ConversationId::Person(account)
+                || members.people.iter().any(|member| member.account == account)
+        };
 
-        let loaded = profiles.iter().map(|profile| Candidate {
+        let with_profile = profiles.iter().map(|profile| Candidate {
             nick: &profile.nick,
             name: &profile.name,
             is_member: is_member(profile.account),
             has_namesake: profile.is_name_ambiguous,
         });
-        let users: Vec<_> = loaded.chain(unloaded).collect();
-
-        let mut question = None;
-        let is_group = |after: &str| {
-            self.user_groups.names.iter().any(|(name, _)| length_of(name, after).is_some())
-        };
-
-        let text = replace_names(text, |after| {
-            match meaning(after, &users, knows_all).filter(|_| !is_group(after))? {
-                Meaning::Nick(length, nick) => Some((length, nick)),
-                Meaning::Unclear(length, users) => {
-                    question.get_or_insert(unclear_name_question(&after[..length], &users));
-                    None
-                }
-            }
+        let other_members = members.people.iter().filter(|member| !has_profile(member.account));
+        let without_profile = other_members.map(|member| Candidate {
+            nick: &member.nick,
+            name: "",
+            is_member: true,
+            has_namesake: false,
         });
-        Prepared { text, warning: question }
+        let users: Vec<_> = with_profile.chain(without_profile).collect();
+
+        // For a large room, `people` holds only some of the members.
+        let lists_all_members = members.people.len() >= members.total as usize;
+        let knows_all_members =
+            lists_all_members && members.people.iter().all(|member| has_profile(member.account));
+        Candidates { users, knows_all_members }
     }
 
+    /// A user's current nickname, from the member list of `conv` or else from their profile. `None`
+    /// if it is unknown.
     fn current_nick(&self, conv: ConversationId, account: AccountId) -> Option<&str> {
         if account == self.session.me() {
             return Some(self.session.my_name());
         }
 
-        let mut members = self.conversations.get(&conv)?.members.people.iter();
-        let member =
-            members.find(|member| member.account == account).map(|member| member.nick.as_str());
-        let profile = || {
-            self.people
-                .known()
-                .find(|profile| profile.account == account)
-                .map(|profile| profile.nick.as_str())
+        let members = &self.conversations.get(&conv)?.members.people;
+        let nick = match members.iter().find(|member| member.account == account) {
+            Some(member) => member.nick.as_str(),
+            None => self.people.known().find(|profile| profile.account == account)?.nick.as_str(),
         };
-        member.or_else(profile).filter(|nick| !nick.is_empty())
+        (!nick.is_empty()).then_some(nick)
     }
 
-    /// An entry whose mentions have their users' current nicknames, as far as those are known.
+    /// Returns `entry` with the current nicknames of the users whom it mentions, as far as those
+    /// are known. The entry is copied only if one of the users has been renamed.
     pub(super) fn with_current_nicks<'a>(
         &self,
         conv: ConversationId,
         mut entry: Cow<'a, RawEntry>,
     ) -> Cow<'a, RawEntry> {
-        let users = entry.mentioned.iter().map(|(typed, account)| {
-            let current = self.current_nick(conv, account).filter(|nick| fold(nick) != fold(typed));
-            (typed.to_owned(), current, account)
+        let mentions = entry.mentioned.iter().map(|(sent_nick, account)| {
+            // `fold` normalises names for comparison, so that a change of case is not a rename.
+            let new_nick =
+                self.current_nick(conv, account).filter(|nick| fold(nick) != fold(sent_nick));
+            SentMention { sent_nick: sent_nick.to_owned(), new_nick, account }
         });
-        let users: Vec<_> = users.collect();
-        if users.iter().all(|(_, current, _)| current.is_none()) {
+        let mentions: Vec<_> = mentions.collect();
+        if mentions.iter().all(|mention| mention.new_nick.is_none()) {
             return entry;
         }
 
-        let text = replace_names(&entry.text, |after| {
-            users.iter().find_map(|(typed, current, _)| {
-                let length = length_of(typed, after)?;
-                current.map(|nick| (length, nick))
+        let text = replace_names(&entry.text, |after_at| {
+            mentions.iter().find_map(|mention| {
+                let length = match_length(&mention.sent_nick, after_at)?;
+                Some(Replacement { length, nick: mention.new_nick? })
             })
         });
-        let renamed = users
-            .into_iter()
-            .map(|(typed, current, account)| (current.map_or(typed, str::to_owned), account));
+        let mentioned_users = mentions.into_iter().map(|mention| {
+            let nick = mention.new_nick.map_or(mention.sent_nick, str::to_owned);
+            (nick, mention.account)
+        });
 
+        // `set_text` expects the text as it was typed, with any prefix such as `/me`.
         let owned = entry.to_mut();
-        owned.set_text(&crate::conversations::entry_text::as_typed(owned.kind, &text));
-        owned.mentioned = MentionedUsers::new(renamed.collect());
+        owned.set_text(&as_typed(owned.kind, &text));
+        owned.mentioned = MentionedUsers::new(mentioned_users.collect());
         entry
     }
 
-    /// Adds the users whom an entry mentions. The user's own nickname stays highlighted only if it
-    /// referred to them when the message was sent.
+    /// Adds the users whom `entry` mentions to `shown`, which is its rendering for the front end.
+    ///
+    /// `shown` highlights every `@` with the user's current nickname. If that nickname didn't mean
+    /// the user when the message was sent, this also removes those highlights.
     pub(super) fn add_mentioned(&self, entry: &RawEntry, shown: &mut TimelineEntry) {
+        // Without the server's record of the mentions, it is unknown whom each name meant.
         if !entry.mentioned.is_recorded() {
             return;
         }
 
         let me = self.session.me();
-        let my_name = self.session.my_name();
+        let my_nick = self.session.my_name();
         let users =
             entry.mentioned.iter().map(|(nick, account)| Author::new(account, nick, account == me));
         shown.mentioned = Some(users.collect());
-        if entry.mentioned.account(my_name) != Some(me) {
-            let stays =
-                |word: &str| word.strip_prefix('@').is_none_or(|name| fold(name) != fold(my_name));
-            if let Some(rich) = &mut shown.rich_text {
-                retain_highlights(rich, &stays);
-            }
 
-            let has_highlight = retain_highlights(&mut shown.text, &stays);
-            shown.mentions_me &= has_highlight || entry.mentions_me;
+        let my_nick_meant_me = entry.mentioned.account(my_nick) == Some(me);
+        if my_nick_meant_me {
+            return;
         }
+
+        let is_not_my_nick =
+            |word: &str| word.strip_prefix('@').is_none_or(|name| fold(name) != fold(my_nick));
+        if let Some(rich_text) = &mut shown.rich_text {
+            retain_highlights(rich_text, &is_not_my_nick);
+        }
+        let has_other_highlight = retain_highlights(&mut shown.text, &is_not_my_nick);
+
+        // The entry no longer counts as a mention if the removed highlights were the only reason.
+        shown.mentions_me &= has_other_highlight || entry.mentions_me;
     }
 }
 
@@ -271,8 +378,8 @@ impl View {
 mod tests {
     use super::*;
 
-    /// The text with nicknames, and `?` after each `@` that is unclear.
-    fn resolve(text: &str, knows_all: bool) -> String {
+    /// Replaces the names in `text` with nicknames, and puts `?` before each ambiguous name.
+    fn resolve(text: &str, knows_all_members: bool) -> String {
         let user = |nick, name, is_member| Candidate {
             nick,
             name,
@@ -289,9 +396,9 @@ mod tests {
             user("bo2", "Bo Ek", false),
             user("eve1", "Eve Stone", false),
         ];
-        replace_names(text, |after| match meaning(after, &users, knows_all)? {
-            Meaning::Nick(length, nick) => Some((length, nick)),
-            Meaning::Unclear(..) => Some((0, "?")),
+        replace_names(text, |after_at| match meaning(after_at, &users, knows_all_members)? {
+            Meaning::Unique(replacement) => Some(replacement),
+            Meaning::Ambiguous { .. } => Some(Replacement { length: 0, nick: "?" }),
         })
     }
 

@@ -1,7 +1,14 @@
-//! Moves the user between conversations: it opens the first one, switches to another, and joins and leaves rooms.
+//! Moves the user between conversations: opens the first one, switches to another, and joins and
+//! leaves rooms. The state for this is in [`Navigation`](crate::navigation::Navigation).
 //!
-//! It also takes the steps of a *jump*, which is the way to one message from a link, a quote or a search hit. The state
-//! of all this is in [`Navigation`](crate::navigation::Navigation).
+//! - A *listed* conversation is in the view's conversation list. The *active* one is on screen.
+//! - The *landing room* is the room that a user joins if they have no conversation.
+//! - A *lookup* finds the recipient of a command such as `/msg ann`. What the user types meanwhile
+//!   waits for it. Going elsewhere cancels the lookup, so that this text doesn't reach the wrong
+//!   conversation.
+//! - A *jump* leads to one message from a link, a quote or a search hit. It takes several steps,
+//!   because the conversation and the message may have to be loaded first.
+//! - The *divider* is the line in a timeline above the first unread message.
 
 use chatty_protocol::client::ClientRequest;
 use chatty_protocol::features::room::entry::JoinRoom;
@@ -22,10 +29,11 @@ use crate::translation::translate;
 use crate::view::View;
 
 impl View {
-    /// Switches to a listed conversation, or to the direct conversation with a known user. The user's conversation with
-    /// themselves holds their notes.
+    /// Switches to the conversation that the user has chosen. It must be listed, or be the direct
+    /// conversation with a user whose nickname is known.
     pub(super) fn go_to(&mut self, conv: ConversationId) {
-        // List a new direct conversation, unless the account has a tag, as bots and imported users do.
+        // List a new direct conversation, unless the other account is no ordinary user. Such
+        // accounts, like bots and imported identities, are those that have an author tag.
         if let ConversationId::Person(account) = conv
             && crate::author_tag(account).is_none()
             && !self.conversations.contains_key(&conv)
@@ -38,12 +46,16 @@ impl View {
         }
 
         self.activate(conv);
+
+        // If the user had marked the conversation as unread, choosing it means that they read it.
         self.navigation.release_mark();
         self.composer.cancel_lookup(&mut self.conversations, &self.session);
     }
 
-    /// Makes a conversation active. Only the user does this, apart from once at startup.
+    /// Makes a listed conversation the active one, and loads its entries if necessary. Apart from
+    /// once at startup, this happens only as a result of what the user does.
     pub(super) fn activate(&mut self, conv: ConversationId) {
+        // An imported room may be shown as part of a direct conversation, which is then activated.
         let conv = self.resolve_imported(conv);
         self.navigation.visit(conv, &mut self.conversations);
         self.prompts.on_opened(conv);
@@ -52,50 +64,62 @@ impl View {
 
         let was_active = self.conversations.active_id() == Some(conv);
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+
+        // The user may have started typing before there was any conversation.
         self.composer.hand_over_draft(conversation);
 
-        // This position belongs to the previous conversation, and is about to be forgotten.
+        // This scroll position belongs to the previous conversation, and is about to be forgotten.
         let lowest_on_screen = self.reading.position();
         if !was_active {
             conversation.divider = conversation.unread_divider();
             self.reading.forget_position();
             self.navigation.clear_focus();
             self.navigation.open_at_first_unread();
+            // None of this conversation's entries is on screen yet.
             self.attention.screen.set(Vec::new());
         }
 
-        if let Some(previous) = self.conversations.set_active(Some(conv))
+        let previous = self.conversations.set_active(Some(conv));
+        if let Some(previous) = previous
             && previous != conv
         {
             self.deactivate(previous, lowest_on_screen);
         }
 
         self.conversations.show_early_notes(conv, &self.session);
-        self.open_history(conv);
+
+        // Request the conversation's entries and its member list, as far as they aren't loaded.
+        self.open_linked_rooms(conv);
         self.conversations.open(conv, &mut self.session);
         self.conversations.fill_page(conv, &mut self.session);
         self.follower.watch(conv, &mut self.conversations, &mut self.session);
+
         self.composer.save_later(&self.session);
         self.changed = true;
     }
 
-    /// Handles switching away from a conversation. The entries around `lowest_on_screen` stay loaded.
+    /// Tidies up a conversation that is no longer active, and drops most of its entries. Those
+    /// around `lowest_on_screen` stay loaded, so that the user can return to that position.
     fn deactivate(&mut self, conv: ConversationId, lowest_on_screen: Option<EntryId>) {
         self.messages.close_thread(conv, &mut self.conversations);
         self.messages.refresher.check(conv);
-        if self
+
+        // After a jump, a timeline may be detached: it shows old entries and lacks the newest.
+        let is_detached = self
             .conversations
             .get(&conv)
-            .is_some_and(|conversation| conversation.timeline.is_detached())
-        {
+            .is_some_and(|conversation| conversation.timeline.is_detached());
+        if is_detached {
             self.navigation.jump_to_latest(conv, &mut self.conversations, &mut self.session);
         }
         self.conversations.shrink(conv, lowest_on_screen);
     }
 
-    /// Opens a session's first conversation: where the account left off, or the landing room.
+    /// Opens a session's first conversation. That is the active one if there is one, for example
+    /// from the previous run. Otherwise it is the best listed one, or else the landing room.
     pub(super) fn open_initial(&mut self) {
         if let Some(active) = self.conversations.active_id() {
+            // The status `Listed` means that nothing is loaded yet, so the divider can be placed.
             if let Some(conversation) = self.conversations.get_mut(&active)
                 && conversation.status == ConversationStatus::Listed
             {
@@ -105,7 +129,8 @@ impl View {
             return;
         }
 
-        // The choice depends on the unread items of Activity, so it waits until those have arrived.
+        // The choice depends on the user's unread mentions and threads, which are the items of the
+        // Activity panel. If those have yet to arrive, this method is called again when they have.
         self.attention.defers_start =
             self.session.can_use_activity() && !self.attention.items.is_known();
         if self.attention.defers_start {
@@ -114,6 +139,7 @@ impl View {
 
         match self.best_initial_conversation() {
             Some(conv) => self.activate(conv),
+            // An external member can't join the landing room.
             None if self.session.external.is_some() => self.open_without_rooms(),
             None => {
                 let landing = self.navigation.landing().to_owned();
@@ -130,8 +156,9 @@ impl View {
                 self.attention.items.add_to_counts(conv, counts, &self.session);
             let is_imported = self.session.imported.state(conv).is_some();
 
-            // Archived rooms come last. Otherwise the most mentions win, then the most unread messages, and then the
-            // default rooms.
+            // The smallest key wins, and `false` sorts first. So archived rooms come last. Among
+            // the rest, prefer more mentions, then more unread messages, then the chat's default
+            // rooms, and then conversations that weren't imported.
             (
                 self.rooms.is_archived(conv),
                 std::cmp::Reverse((mentions, unread)),
@@ -148,20 +175,23 @@ impl View {
         self.join_with(name, None);
     }
 
-    /// Like [`Self::join`], presenting a key if there is one.
+    /// Like [`Self::join`], but presents `key` if there is one. A key is the password of a room.
     pub(super) fn join_with(&mut self, name: &str, key: Option<String>) {
         let conv = self.conversations.room_named(name);
         let conversation = self.conversations.get_or_insert(conv, name);
         conversation.status = ConversationStatus::Opening;
         conversation.mode = Mode::Join;
 
-        // Let the servers resolve the name, because the old room may have been deleted.
+        // Treat the room's ID as a guess, so that the servers resolve the name again. The room that
+        // had this name before may have been deleted.
         conversation.has_its_id = false;
         self.activate(conv);
         self.conversations.close_idle(&mut self.session);
 
         let room = name.to_owned();
         let purpose = RequestPurpose::Open;
+
+        // `last` is the number of newest entries that the response includes.
         match key {
             Some(key) => {
                 self.session.request_feature(conv, purpose, &JoinRoom { room, key, last: PAGE })
@@ -193,18 +223,23 @@ impl View {
 
     /// Whether the user is in a room, or is joining it.
     ///
-    /// Having its conversation doesn't prove that: a room that the user left before this run may still be active, and is
-    /// then only watched.
+    /// Being listed doesn't prove that. The active room of the previous run is listed even if the
+    /// user has left it since, and is then open without being joined.
     fn is_member_of(&self, room: &Conversation) -> bool {
         if matches!(room.status, ConversationStatus::Removed(_)) {
             return false;
         }
 
-        // Old servers do not send the room list, so with them every room counts.
-        room.listed_at.is_some() || room.mode == Mode::Join || self.follower.counts_locally()
+        let is_in_servers_list = room.listed_at.is_some();
+        let is_joining = room.mode == Mode::Join;
+
+        // Servers that are too old to count unread messages send no list, so every room counts.
+        let servers_send_no_list = self.follower.counts_locally();
+        is_in_servers_list || is_joining || servers_send_no_list
     }
 
-    /// Switches to the next conversation with unread messages, or back to where the user started once none is left.
+    /// Switches to the next conversation with unread messages. Once none is left, it returns to the
+    /// conversation that was active before the user started stepping through them.
     pub(super) fn go_to_unread(&mut self) {
         if let Some(step) = self.navigation.next_unread(
             &self.attention.items,
@@ -220,13 +255,17 @@ impl View {
         }
     }
 
-    /// Switches to the most recently active conversation other than `left`, which is gone or being left. An archived
-    /// room is chosen only if there is nothing else.
+    /// Switches to the most recently active conversation other than `left`, which is gone or being
+    /// left. An archived room is chosen only if there is nothing else.
     fn go_to_previous(&mut self, left: ConversationId) {
-        let previous = self
+        // Skip the imported rooms that are only shown as part of a direct conversation.
+        let candidates = self
             .conversations
             .iter()
-            .filter(|(conv, _)| **conv != left && self.session.imported.shown_in(**conv).is_none())
+            .filter(|(conv, _)| **conv != left && self.session.imported.shown_in(**conv).is_none());
+
+        // `visited` is the serial number of the conversation's last visit.
+        let previous = candidates
             .max_by_key(|(conv, conversation)| {
                 (!self.rooms.is_archived(**conv), conversation.visited)
             })
@@ -253,6 +292,7 @@ impl View {
 
         let active_before = self.conversations.active_id();
         match conv {
+            // A group conversation is only hidden. With `Keep`, the user stays a member.
             ConversationId::Room(room) if room.is_conversation() => {
                 let room = conversation.room_reference(room);
                 self.session.request(
@@ -262,6 +302,7 @@ impl View {
                 );
                 self.close_conversation(conv);
             }
+            // The user is still in this room. It stays listed until `on_left` handles the response.
             ConversationId::Room(room) if self.conversations.removal_reason(conv).is_none() => {
                 let room = conversation.room_reference(room);
                 self.session.request(
@@ -281,23 +322,26 @@ impl View {
             ConversationId::Person(_) => self.close_conversation(conv),
         }
 
+        // During a login, typed input waits as it does for a lookup. It was meant for the
+        // conversation that the user has just left, so it must not be sent to the new one.
         if self.conversations.active_id() != active_before && self.composer.is_logging_in() {
-            // The input waiting for the login was typed in the room being left.
             self.composer.cancel_lookup(&mut self.conversations, &self.session);
         }
     }
 
-    /// Why the user can't leave a listed conversation now, if they can't.
+    /// The reason why the user can't leave a listed conversation now, or `None` if they can.
     fn reason_not_to_leave(
         &self,
         conv: ConversationId,
         conversation: &Conversation,
     ) -> Option<String> {
-        let is_only_hidden =
+        let is_direct_or_group =
             matches!(conv, ConversationId::Person(_)) || conv.is_group_conversation();
+
+        // The lasting draft is the text of a new message, as opposed to that of an edit.
         let has_draft = !conversation.lasting_draft().trim().is_empty()
             || conversation.thread_drafts.iter().any(|(_, draft)| !draft.text.trim().is_empty());
-        if is_only_hidden && has_draft {
+        if is_direct_or_group && has_draft {
             return Some(tr!(
                 "view-close-with-draft",
                 "That conversation has a draft. Send or clear it, and then close the conversation."
@@ -324,8 +368,10 @@ impl View {
         self.remove_conversation(conv);
     }
 
-    /// Handles a completed leave. A draft started there meanwhile is kept, and is not sent to any
-    /// other room.
+    /// Handles the server's confirmation that the user has left a room, and removes the room.
+    ///
+    /// If the user has meanwhile returned to the room and started a draft, the room stays on screen
+    /// and is marked as left. That way the draft is neither lost nor sent to another room.
     pub(super) fn on_left(&mut self, conv: ConversationId) {
         let is_being_typed_in = self.conversations.active_id() == Some(conv)
             && self.conversations.active().is_some_and(|active| !active.draft.is_empty());
@@ -349,7 +395,8 @@ impl View {
         }
     }
 
-    /// Removes a conversation, and switches to the previous one or else the landing room.
+    /// Removes a conversation from the list. If it was active, switches to the previous one, or
+    /// else to the landing room.
     pub(super) fn remove_conversation(&mut self, conv: ConversationId) {
         self.conversations.forget(conv);
         if self.conversations.active_id() == Some(conv) {
@@ -361,7 +408,8 @@ impl View {
         }
     }
 
-    /// Moves a conversation to its room's real ID. A room that is opened by name has a guessed ID until a server responds.
+    /// Moves a conversation from its `guessed` ID to the real ID of its `room`. A room that is
+    /// opened by name has a guessed ID until a server responds.
     pub(super) fn correct_room_id(&mut self, guessed: ConversationId, room: ConversationId) {
         if guessed != room && self.conversations.contains_key(&guessed) {
             self.session.move_requests(guessed, room);
@@ -371,13 +419,13 @@ impl View {
         }
     }
 
-    /// Joins a room that is not listed. If that creates it, the user is told, because the name may
-    /// be a typo.
+    /// Joins a room that is not listed. Joining creates a room that doesn't exist. The user is told
+    /// if that happens, because the name may be a typo.
     fn join_unknown(&mut self, name: &str) {
         let conv = self.conversations.room_named(name);
         let room = name.to_owned();
 
-        // Asking for the topic fails if the room doesn't exist yet.
+        // Find out whether the room exists by asking for its topic, which fails if it doesn't.
         self.session.request(
             conv,
             RequestPurpose::RoomExists,
@@ -409,9 +457,10 @@ impl View {
         }
     }
 
-    /// Replaces a conversation's entries with a message, and requests the pages around it.
+    /// Replaces a conversation's entries with the single message `line`, which is the target of a
+    /// jump. Then requests the pages before and after that message.
     fn load_around(&mut self, conv: ConversationId, line: &Line) {
-        // Read markers refer to loaded entries, so pending markers are sent before those are replaced.
+        // Pending read markers refer to loaded entries, so send them before those are replaced.
         send_marks(&mut self.conversations, &mut self.session);
 
         let entry = self.messages.entry_of(
@@ -427,16 +476,18 @@ impl View {
 
         conversation.timeline.detach_at(line.key(), entry);
 
-        // The message may have changed while the conversation opened.
+        // The message may have changed while the conversation opened, so have it fetched again.
         conversation.staleness.insert(message.into());
         self.messages.refresher.check(conv);
 
+        // The jump replaces any search for the first unread message.
         self.reading.stop_seeking();
         self.conversations.load_older(&mut self.session);
         self.conversations.load_next_page(conv, &mut self.navigation, &mut self.session);
     }
 
-    /// Handles the response to the request for the account's conversations, and opens the first of them.
+    /// Handles the end of the request to follow the account's conversation list, and opens the
+    /// first conversation. `following` says whether the servers support that request.
     pub(super) fn on_followed(&mut self, following: Following) {
         self.follower.on_response(following, &mut self.conversations, &self.session);
         self.sync_imported();

@@ -1,4 +1,8 @@
-//! Prepares what a user has typed, whether it is sent, scheduled or edited, and whatever kind of message it is for.
+//! Prepares the text that a user has typed, before it is sent, scheduled or saved as an edit.
+//!
+//! [`View::prepare`] does this for every kind of message. For example, it can turn
+//! `@Ann Lee :tada:` into `@alee 🎉`. This file also has the handlers for edits, polls and
+//! forwards, which prepare their texts and pass them on.
 
 use chatty_protocol::types::content::{Kind, forward_text};
 use chatty_protocol::types::poll::Poll;
@@ -11,26 +15,29 @@ use crate::messages::link;
 use crate::model::{ConversationId, EntryId, EntryKind};
 use crate::translation::translate;
 
-/// A text as it will be stored.
+/// The result of preparing a typed text.
 pub(super) struct Prepared {
+    /// The text to send.
     pub(super) text: String,
-    /// Set if a name in it may mean several people.
+    /// A warning for the user, if a name after an `@` may mean several people.
     pub(super) warning: Option<String>,
 }
 
 impl View {
-    /// Replaces shortcodes by their emoji, and full names by nicknames.
+    /// Prepares a text for sending to `conv`. Full names after an `@` become nicknames. If the
+    /// front end has asked for it, markup is completed and shortcodes become emoji.
     pub(super) fn prepare(&self, conv: ConversationId, typed: &str) -> Prepared {
         let completed = self.completes_markup.then(|| markup::complete(typed));
         let typed = completed.as_deref().unwrap_or(typed);
         if self.converts_shortcodes {
-            self.with_nicks(conv, &emoji::replace_shortcodes(typed))
+            self.replace_names_with_nicks(conv, &emoji::replace_shortcodes(typed))
         } else {
-            self.with_nicks(conv, typed)
+            self.replace_names_with_nicks(conv, typed)
         }
     }
 
-    /// Like [`Self::prepare`], where the composer has not asked about the warning beforehand.
+    /// Prepares a text and returns it, after showing any warning in the timeline. This is for
+    /// texts that go out regardless, without the user being asked to confirm them first.
     pub(super) fn prepare_and_warn(&mut self, conv: ConversationId, typed: &str) -> String {
         let Prepared { text, warning } = self.prepare(conv, typed);
         if let Some(warning) = warning {
@@ -39,6 +46,8 @@ impl View {
         text
     }
 
+    /// Puts one of the user's messages into the composer for editing. The message is either stored
+    /// on a server, or *unsent*: still waiting in the outbox because the view is offline.
     pub(super) fn start_edit(&mut self, id: EntryId) {
         if self.unsent(id).is_some() {
             self.start_unsent_edit(id);
@@ -47,35 +56,43 @@ impl View {
         }
     }
 
-    /// Returns whether the text was accepted. If not, it shows an error.
+    /// Replaces the text of one of the user's messages in the active conversation. Returns whether
+    /// the new text was accepted. If it wasn't, the user has been shown an error.
     pub(super) fn edit(&mut self, id: EntryId, typed: &str) -> bool {
-        let text = self.prepare_and_warn(self.conversations.active_id().unwrap_or_default(), typed);
+        let conv = self.conversations.active_id().unwrap_or_default();
+        let text = self.prepare_and_warn(conv, typed);
         if self.unsent(id).is_some() {
             return self.edit_unsent(id, &text);
         }
         self.messages.edit_entry(id, &text, &mut self.conversations, &mut self.session)
     }
 
-    pub(super) fn send_poll(&mut self, question: &str, options: &[String], is_multiple: bool) {
+    /// Sends a poll to the active conversation, or shows why the poll is invalid. `is_multiple`
+    /// lets each user vote for several of the `choices`.
+    pub(super) fn send_poll(&mut self, question: &str, choices: &[String], is_multiple: bool) {
         let Some(conv) = self.conversations.active_id() else { return };
         let question = self.prepare_and_warn(conv, question);
-        let options: Vec<_> =
-            options.iter().map(|option| self.prepare_and_warn(conv, option)).collect();
-        match Poll::text(&question, &options, is_multiple) {
+        let choices: Vec<_> =
+            choices.iter().map(|choice| self.prepare_and_warn(conv, choice)).collect();
+
+        // A poll is sent as a message whose text holds the question and the choices.
+        match Poll::text(&question, &choices, is_multiple) {
             Ok(text) => {
-                _ = self.send_with(
-                    conv,
-                    &text,
-                    SendOptions { kind: Kind::Poll, ..self.send_options(conv, None) },
-                )
+                let reply_to = None;
+                let options = SendOptions { kind: Kind::Poll, ..self.send_options(conv, reply_to) };
+                self.send_with(conv, &text, options);
             }
-            Err(reason) => self.trouble(translate(&reason)),
+            Err(reason) => self.show_in_active(EntryKind::Error, translate(&reason)),
         }
     }
 
+    /// Switches to `conv`, and forwards the message at `url` there with the user's comment.
     pub(super) fn forward(&mut self, conv: ConversationId, comment: &str, url: &str) {
         self.go_to(conv);
-        let text = forward_text(&self.prepare_and_warn(conv, comment), url);
+        let comment = self.prepare_and_warn(conv, comment);
+        let text = forward_text(&comment, url);
+
+        // If the URL is not the link of a message, the text goes out as an ordinary message.
         let kind = link::parse(url).map_or(Kind::Text, Kind::Forward);
         self.send_with(conv, &text, SendOptions { kind, ..SendOptions::default() });
     }

@@ -1,8 +1,14 @@
-//! Decides what happens to an action while there is no server, by the
-//! [table of actions](crate::offline::table), and turns failures into prompts.
+//! Performs the user's actions, and turns their failures into prompts.
 //!
-//! A prompt is a failure or a question that the front end shows outside the timeline. The user can
-//! dismiss it, and often retry or confirm the action.
+//! A *prompt* is a failure or a question that the front end shows outside the timeline. The user
+//! can dismiss it, and often retry or confirm the action. A front end that has not asked for
+//! prompts gets its errors in the timeline instead.
+//!
+//! Every action from the front end passes through [`View::attempt`]. That looks up the action's
+//! [`Offline`] rule in the [table of actions](crate::offline::table), which says what the action
+//! does while there is no server. It also records an [`Attempt`], which is the action and the
+//! conversation that was active, for each of the action's *single-attempt* requests. Those are the
+//! requests that the view doesn't repeat by itself. If one fails, a prompt can offer a retry.
 
 use std::time::Duration;
 
@@ -21,68 +27,80 @@ use crate::translation::translate;
 const START_GRACE: Duration = Duration::from_secs(2);
 
 impl View {
-    /// Performs an action of the user's, unless it needs a server and there is none.
+    /// Performs an action of the user's. If the front end has prompts and is offline, an action
+    /// that can't wait for a server fails at once instead.
     pub(super) fn attempt(&mut self, action: Action) {
         let rule = action.row().offline;
-        if !self.prompts.is_wanted
-            || matches!(rule, Offline::Local | Offline::Waits | Offline::Queued)
-        {
+        let works_offline = matches!(rule, Offline::Local | Offline::Waits | Offline::Queued);
+        if !self.prompts.is_wanted || works_offline {
             return self.act(action);
         }
 
-        let is_offline = self.session.is_offline()
-            && (self.session.was_attached() || self.session.outage() >= START_GRACE);
+        let is_starting = !self.session.was_attached() && self.session.outage() < START_GRACE;
+        let is_offline = self.session.is_offline() && !is_starting;
         let attempt = Attempt { action: action.clone(), conv: self.conversations.active_id() };
-        let first = self.session.next_ticket();
+        let first_ticket = self.session.next_ticket();
+
+        // If the user is repeating an action that failed, its old prompt goes away.
         self.prompts.forget(&attempt);
 
-        match rule {
-            _ if only_hides_conversation(&action) => self.act(action),
-            Offline::Disabled(subject) if is_offline => {
-                let retry = (subject != Subject::Schedule).then(|| attempt.clone());
+        if only_hides_conversation(&action) {
+            // The table says that leaving needs a server, but this kind of leaving doesn't.
+            self.act(action);
+        } else if let Offline::Disabled(subject) = rule {
+            // The failures of such an action become prompts, and `subject` gives them their title.
+            if is_offline {
+                let retry = offers_retry(subject).then(|| attempt.clone());
                 self.prompts.fail(subject.failure(), offline_text(), retry);
-            }
-            Offline::Disabled(subject) => {
-                if let Some(reason) = self.catch_errors(|view| view.act(action)) {
+            } else {
+                let errors = self.catch_errors(|view| view.act(action));
+                if let Some(reason) = errors {
                     self.prompts.fail(subject.failure(), reason, None);
                 }
             }
-            _ if is_offline => self.act_without_requests(action),
-            _ => self.act(action),
+        } else if is_offline {
+            // The action is a typed text, or comes from a form.
+            self.act_without_requests(action);
+        } else {
+            self.act(action);
         }
 
-        for ticket in self.session.single_attempts_from(first) {
+        // Tickets count up, so those from `first_ticket` on belong to this action's requests.
+        for ticket in self.session.single_attempts_from(first_ticket) {
             self.prompts.track(ticket, attempt.clone());
         }
     }
 
-    /// Performs an action while offline. Its requests are withheld, and then fail as if a server
-    /// had refused them, so that its form or its command shows the reason.
+    /// Performs an action while offline. Its single-attempt requests are not sent. They fail at
+    /// once as if a server had refused them, so that the action's form or command shows the reason.
     fn act_without_requests(&mut self, action: Action) {
-        let first = self.session.next_ticket();
+        let first_ticket = self.session.next_ticket();
         let conv = self.conversations.active_id().unwrap_or_default();
-        let typed = self
+        let drafts_before = self
             .conversations
             .active()
             .map(|active| (active.draft.clone(), active.thread_drafts.clone()));
+
         self.session.withholds_requests = true;
         self.act(action);
         self.session.withholds_requests = false;
 
-        let refused = self.session.single_attempts_from(first);
+        let withheld = self.session.single_attempts_from(first_ticket);
         let failure = Failure::Refused(Code::Busy, offline_text());
         let errors = self.catch_errors(|view| {
-            for ticket in &refused {
+            for ticket in &withheld {
                 view.on_failed(*ticket, &failure);
             }
         });
+
+        // A form shows its own failure. The errors of a command were caught, and become one prompt.
         if errors.is_some() {
             self.prompts.fail(command_failure(), offline_text(), None);
         }
 
-        // A command that failed stays in the composer.
-        if !refused.is_empty()
-            && let Some((draft, thread_drafts)) = typed
+        // Submitting a command has cleared the composer. If the command failed, put it back.
+        if !withheld.is_empty()
+            && let Some((draft, thread_drafts)) = drafts_before
             && let Some(conversation) = self.conversations.get_mut(&conv)
         {
             conversation.draft = draft;
@@ -90,60 +108,73 @@ impl View {
         }
     }
 
-    /// Handles a failed request, and shows a prompt if the action behind it calls for one.
+    /// Handles a failed request or message, and shows a prompt if the action behind it needs one.
     pub(super) fn on_attempt_failed(&mut self, ticket: Ticket, failure: &Failure) {
-        let Some(attempt) =
-            self.prompts.take_attempt(ticket).filter(|_| *failure != Failure::Ended)
-        else {
-            return self.on_failed(ticket, failure);
+        let attempt = match self.prompts.take_attempt(ticket) {
+            Some(attempt) if *failure != Failure::Ended => attempt,
+            // There is no prompt without a recorded action, or when the client has ended.
+            _ => return self.on_failed(ticket, failure),
         };
 
         if let Offline::Disabled(subject) = attempt.action.row().offline {
-            let shown = self.catch_errors(|view| view.on_failed(ticket, failure));
-            let may_succeed = is_temporary(failure) || !failure.is_certain();
-            // A message that was not scheduled is back in the composer, where the user may have
-            // written more.
-            let retry = (may_succeed && subject != Subject::Schedule).then_some(attempt);
-            if let Some(reason) = shown.or_else(|| may_succeed.then(|| translate(failure))) {
-                self.prompts.fail(subject.failure(), reason, retry);
-            }
+            let errors = self.catch_errors(|view| view.on_failed(ticket, failure));
+            let may_succeed_later = is_temporary(failure) || !failure.is_certain();
+
+            // If the handler has reported nothing, a prompt is shown only if a retry could help.
+            let reason = match errors {
+                Some(errors) => errors,
+                None if may_succeed_later => translate(failure),
+                None => return,
+            };
+            let retry = (may_succeed_later && offers_retry(subject)).then_some(attempt);
+            self.prompts.fail(subject.failure(), reason, retry);
             return;
         }
 
+        // The failure of any other action appears in its form or its conversation. A timeout also
+        // gets a prompt, because by then the user may have closed the form or gone elsewhere.
         self.on_failed(ticket, failure);
-        // By now the user may have closed the form, or left the conversation.
         if *failure == Failure::TimedOut {
-            self.prompts.fail(Subject::Change.failure(), translate(failure), None);
+            self.prompts.fail(generic_title(), translate(failure), None);
         }
     }
 
-    /// Cancels the links that are still being opened. Otherwise the rest of a sentence would go to
-    /// another conversation.
-    pub(super) fn stay_for_typing(&mut self) {
+    /// Cancels the opening of a link to a message or a call, because the user has started typing.
+    /// Otherwise the view would switch conversations, and the rest of their sentence would go to
+    /// the wrong one. A prompt offers to open the link after all.
+    pub(super) fn cancel_links_for_typing(&mut self) {
         if !self.prompts.is_wanted {
             return;
         }
 
-        let message = self.navigation.cancel_switch().map(Action::OpenMessage);
-        let call = self.calls.cancel_link().map(|room| CallAction::Open(room.to_string()));
-        if let Some(action) = message.or(call.map(Action::Call)) {
+        // Cancel both kinds of link, and rebuild the action that opened each, for the retry.
+        let open_message = self.navigation.cancel_switch().map(Action::OpenMessage);
+        let open_call =
+            self.calls.cancel_link().map(|room| Action::Call(CallAction::Open(room.to_string())));
+        if let Some(action) = open_message.or(open_call) {
+            let no_title = String::new();
             let reason =
                 tr!("failed-while-typing", "The link was not opened, because you started typing.");
-            self.prompts.fail(String::new(), reason, Some(Attempt { action, conv: None }));
+            self.prompts.fail(no_title, reason, Some(Attempt { action, conv: None }));
             self.changed = true;
         }
     }
 
-    /// Shows an error that names its action, wherever the user is.
+    /// Shows an error as a prompt if possible, and otherwise in the active conversation. The user
+    /// may be anywhere by now, so `text` must say what has failed.
     pub(super) fn report_failure(&mut self, text: String) {
-        if self.prompts.is_wanted && self.conversations.diverted_errors.is_none() {
-            self.prompts.fail(String::new(), text, None);
+        // Within `catch_errors`, the error has to take the timeline's route in order to be caught.
+        let is_catching_errors = self.conversations.diverted_errors.is_some();
+        if self.prompts.is_wanted && !is_catching_errors {
+            let no_title = String::new();
+            self.prompts.fail(no_title, text, None);
         } else {
             self.show_in_active(EntryKind::Error, text);
         }
     }
 
-    /// Runs `work`, and returns the errors that it would otherwise have put in a timeline.
+    /// Runs `work`, and catches the errors that it would have shown in a timeline. Returns them
+    /// joined into one text, or `None` if there were none.
     fn catch_errors(&mut self, work: impl FnOnce(&mut Self)) -> Option<String> {
         self.conversations.diverted_errors = Some(Vec::new());
         work(self);
@@ -152,42 +183,63 @@ impl View {
         if errors.is_empty() { None } else { Some(errors.join(" ")) }
     }
 
+    /// Performs the user's response to a prompt.
     pub(super) fn act_on_prompt(&mut self, action: PromptAction) {
-        let active = self.conversations.active_id();
         match action {
-            PromptAction::Confirm => {
-                let Some(question) = self.prompts.question.take() else { return };
-                if Some(question.conv) != active {
-                    return;
-                }
-
-                let submit = if question.is_in_thread {
-                    Action::InThread(Box::new(Action::Submit))
-                } else {
-                    Action::Submit
-                };
-                self.prompts.is_confirming = true;
-                self.attempt(submit);
-                self.prompts.is_confirming = false;
-            }
+            PromptAction::Confirm => self.confirm_question(),
             PromptAction::Cancel => self.prompts.question = None,
             PromptAction::Dismiss(id) => _ = self.prompts.dismiss(id),
-            PromptAction::Retry(id) => {
-                let Some(Attempt { action, conv }) = self.prompts.dismiss(id) else { return };
-                if let Some(conv) = conv.filter(|conv| Some(*conv) != active) {
-                    self.go_to(conv);
-                }
-
-                // Many actions apply to the active conversation, so another must not take its
-                // place.
-                if conv.is_none() || self.conversations.active_id() == conv {
-                    self.attempt(action);
-                } else {
-                    self.report_failure(Subject::Change.failure());
-                }
-            }
+            PromptAction::Retry(id) => self.retry_failed_action(id),
         }
     }
+
+    /// Answers the open question with yes. A question is always about a draft that the user has
+    /// submitted, so this submits the draft again, now as confirmed.
+    fn confirm_question(&mut self) {
+        let Some(question) = self.prompts.question.take() else { return };
+        if self.conversations.active_id() != Some(question.conv) {
+            return;
+        }
+
+        let submit = if question.is_in_thread {
+            Action::InThread(Box::new(Action::Submit))
+        } else {
+            Action::Submit
+        };
+        self.prompts.is_confirming = true;
+        self.attempt(submit);
+        self.prompts.is_confirming = false;
+    }
+
+    /// Dismisses the prompt with this ID, and performs its action again.
+    fn retry_failed_action(&mut self, prompt_id: u32) {
+        let Some(Attempt { action, conv }) = self.prompts.dismiss(prompt_id) else { return };
+
+        // Many actions apply to the active conversation, so return to the one that was active then.
+        if let Some(conv) = conv
+            && self.conversations.active_id() != Some(conv)
+        {
+            self.go_to(conv);
+        }
+
+        // That conversation may be gone, and the action must not apply to another in its place.
+        if conv.is_none() || self.conversations.active_id() == conv {
+            self.attempt(action);
+        } else {
+            self.report_failure(generic_title());
+        }
+    }
+}
+
+/// Whether the prompt for a failure may offer to retry the action. It doesn't for scheduling: the
+/// unscheduled message is in the composer, where the user may have written more since.
+fn offers_retry(subject: Subject) -> bool {
+    subject != Subject::Schedule
+}
+
+/// The title for a failed action that has no more specific one.
+fn generic_title() -> String {
+    Subject::Change.failure()
 }
 
 /// Whether an action closes a direct or group conversation, which only hides it on this device.

@@ -1,5 +1,11 @@
-//! Messages that a server has refused, even if another may have accepted them. The user learns of them wherever they are. With
-//! [prompts](View::with_prompts), they survive a restart until they are retried or discarded.
+//! Follows up on the user's own messages that have failed, here called *refused* messages.
+//!
+//! A failure is *certain* if no server has accepted the message. Otherwise a server that the client
+//! used earlier may have accepted it, and the message may still appear.
+//!
+//! A refused message stays in its conversation's timeline. If the user is looking elsewhere, they
+//! are told about it there. If the front end has [prompts](View::with_prompts), the message is also
+//! part of the view's saved state, and so survives a restart until it is retried or discarded.
 
 use chatty_protocol::client::{Failure, Ticket};
 use chatty_protocol::types::content::Kind;
@@ -17,7 +23,7 @@ use crate::translation::translate;
 const SAVED_MAX: usize = 1000;
 
 impl View {
-    /// Stops showing a failed message as sent, if a server had stored it.
+    /// Stops showing a message as sent, if it has failed after one server had stored it.
     pub(super) fn revert_stored(&mut self, conv: ConversationId, ticket: Ticket) {
         let reverted = self.conversations.revert_stored(
             conv,
@@ -27,7 +33,8 @@ impl View {
             &self.session,
         );
 
-        // After a restart, a cached copy would pass for proof that it was sent, and its text would be dropped.
+        // Remove the message from the offline cache too. After a restart, a cached copy would count
+        // as proof that the message was sent, and the refused message would be dropped.
         if let Some(message) = reverted
             && let Some(cache) = &mut self.cache
         {
@@ -35,31 +42,40 @@ impl View {
         }
     }
 
-    /// Follows up on a failed message that is now in its conversation's timeline.
+    /// Tells the user about a message that has failed in `conv`, if they can't see it there. The
+    /// message is already shown as failed in that conversation's timeline.
     pub(super) fn on_message_failed(&mut self, conv: ConversationId, failure: &Failure) {
+        // The client has ended before a response arrived, so no server has refused the message.
         if *failure == Failure::Ended {
             return;
         }
 
-        let is_elsewhere = self.conversations.active_id() != Some(conv);
+        let is_user_elsewhere = self.conversations.active_id() != Some(conv);
         if self.prompts.is_wanted {
-            if is_elsewhere || self.reading.is_covered {
-                self.point_to_refusal(conv, translate(failure), failure.is_certain());
+            let is_behind_panel = self.reading.is_covered;
+            if is_user_elsewhere || is_behind_panel {
+                self.show_refusal_prompt(conv, translate(failure), failure.is_certain());
             }
-            // It has just left the stored outbox.
+
+            // Save the view's state at once, because the message has just left the stored outbox.
             self.keep();
-        } else if is_elsewhere && let Some(title) = self.refusal_title(conv, failure.is_certain()) {
+        } else if is_user_elsewhere
+            && let Some(title) = self.refusal_title(conv, failure.is_certain())
+        {
             self.show_in_active(EntryKind::Error, format!("{title} ({})", translate(failure)));
         }
     }
 
-    fn point_to_refusal(&mut self, conv: ConversationId, reason: String, is_certain: bool) {
+    /// Shows a prompt that points the user to a refused message in `conv`.
+    fn show_refusal_prompt(&mut self, conv: ConversationId, reason: String, is_certain: bool) {
         if let Some(title) = self.refusal_title(conv, is_certain) {
             self.prompts.fail_in(conv, title, reason);
         }
     }
 
+    /// The sentence that says that a message to `conv` has failed. `None` if `conv` isn't listed.
     fn refusal_title(&self, conv: ConversationId, is_certain: bool) -> Option<String> {
+        // `apply_title` replaces a generated name, such as a group's, with the one that users see.
         let mut name = self.conversations.get(&conv)?.name.clone();
         self.rooms.apply_title(conv, &mut name, &self.session);
 
@@ -70,9 +86,10 @@ impl View {
         })
     }
 
-    /// Of a message with a file, only the caption is saved.
+    /// The refused messages of all conversations, in the form in which they are saved. Of a message
+    /// with a file, only the caption is saved.
     pub(super) fn refused_messages(&self) -> Vec<RefusedMessage> {
-        let mut all = Vec::new();
+        let mut messages = Vec::new();
         for (conv, conversation) in self.conversations.iter() {
             for entry in conversation.timeline.refused().filter(|entry| !entry.text.is_empty()) {
                 let (reason, is_certain) = match &entry.state {
@@ -82,7 +99,7 @@ impl View {
                 };
 
                 let options = SendOptions::of_entry(entry);
-                all.push(RefusedMessage {
+                messages.push(RefusedMessage {
                     conversation: (*conv).into(),
                     name: conversation.name.clone(),
                     has_its_id: conversation.has_its_id,
@@ -99,22 +116,29 @@ impl View {
                 });
             }
         }
-        all.truncate(SAVED_MAX);
-        all
+        messages.truncate(SAVED_MAX);
+        messages
     }
 
+    /// Puts a saved refused message back into its conversation's timeline, unless the timeline
+    /// shows that the message was sent after all.
     pub(super) fn restore_refused(&mut self, message: RefusedMessage) {
         let conv = ConversationId::from(message.conversation);
+
+        // The saved form says only whether the message is plain text. Any other kind, such as a
+        // poll, is recognised by the form of its text.
+        let kind = if message.is_text { Kind::Text } else { Kind::of_form(&message.text) };
         let options = SendOptions {
             reply: message.reply,
             is_thread_only: message.is_thread_only,
             is_urgent: message.is_urgent,
-            kind: if message.is_text { Kind::Text } else { Kind::of_form(&message.text) },
+            kind,
         };
 
         let id = self.conversations.next_entry_id();
+        let file = None;
         let mut entry =
-            entry_text::outgoing(id, message.author, &message.text, message.time_ms, options, None);
+            entry_text::outgoing(id, message.author, &message.text, message.time_ms, options, file);
         let reason = message.reason.clone();
         entry.state = if message.is_certain {
             DeliveryState::Rejected(reason)
@@ -123,20 +147,24 @@ impl View {
         };
         entry.mid = message.mid;
         entry.has_unsaved_text = true;
+
         let conversation = self.conversations.get_or_insert(conv, &message.name);
+        // `has_its_id` says that the room's ID came from a server, and wasn't guessed from a name.
         conversation.has_its_id |= message.has_its_id;
 
-        // It may have turned out to be sent.
-        if entry.who.as_ref().zip(entry.mid).is_some_and(|((author, _), mid)| {
-            conversation.timeline.message(MessageRef::new(*author, mid)).is_some()
-        }) {
+        // If the timeline has a message with the same author and ID, it was sent after all.
+        if let Some((author, _)) = &entry.who
+            && let Some(mid) = entry.mid
+            && conversation.timeline.message(MessageRef::new(*author, mid)).is_some()
+        {
             return;
         }
 
+        // No server has this entry, so it is added like a local note.
         conversation.timeline.note(entry);
         self.changed = true;
         if self.conversations.active_id() != Some(conv) {
-            self.point_to_refusal(conv, message.reason, message.is_certain);
+            self.show_refusal_prompt(conv, message.reason, message.is_certain);
         }
     }
 }

@@ -1,8 +1,16 @@
 //! Executes the actions and commands about Activity, unread messages, threads, urgent messages and
 //! notifications.
 //!
-//! Activity is the panel that lists the user's mentions, threads and saved messages. Most commands
-//! are translated into an [`AttentionAction`], and then run like one from the front end.
+//! *Activity* is the panel that lists the user's mentions, threads and saved messages, which are
+//! its *items*. Almost everything here works only if the front end and the server support it.
+//!
+//! The first half of the file performs an [`AttentionAction`] from the front end. The second half
+//! runs an [`AttentionCommand`], such as `/activity` or `/dnd`, mostly by translating it into an
+//! action. A command's `words` choose the last loaded message that contains them. The error of each
+//! function is a text for the user, which has not been shown yet.
+//!
+//! Many actions change a flag: `flags.set` queues the change, and `flags.flush` sends the queue.
+//! Unsent flags are part of the view's saved state, so `composer.save_later` schedules a save.
 
 use chatty_protocol::features::account::notifications::{DAY_MINUTES, NotificationPreferences};
 use chatty_protocol::features::room::flags::{RoomMentionRule, SetRoomMentions};
@@ -15,7 +23,6 @@ use crate::attention::items::capped;
 use crate::attention::panel::Panel;
 use crate::commands::attention::{AttentionCommand, describe, parse_hours};
 use crate::commands::grammar::{incomplete, split};
-use crate::commands::messages::choose;
 use crate::commands::moderation::parse_duration_ms;
 use crate::conversations::composer_mode::Mode;
 use crate::conversations::divider::Divider;
@@ -33,18 +40,29 @@ use crate::session::room_of;
 use crate::tr;
 use crate::view::View;
 
+/// The weekend quiet hours that last all day, which is what an equal start and end mean.
+const ALL_DAY: (u16, u16) = (0, 0);
+
+/// The number of unread messages that is recorded when the user marks a reply as unread that
+/// appears only in its thread. The conversation's own timeline then has nothing unread.
+const THREAD_ONLY_UNREAD_COUNT: u8 = 0;
+
 impl View {
+    /// Performs an action, and shows any error in the active conversation.
     pub(super) fn act_on_attention(&mut self, action: AttentionAction) {
-        if let Err(problem) = self.try_attention_action(action) {
-            self.show_in_active(EntryKind::Error, problem);
+        if let Err(error) = self.try_attention_action(action) {
+            self.show_in_active(EntryKind::Error, error);
         }
     }
 
+    /// Fails unless both the front end and the server support Activity.
     fn require_activity(&self) -> Result<(), String> {
         if self.session.has_activity() {
             return Ok(());
         }
-        if self.session.wants_activity() {
+
+        let front_end_supports_it = self.session.wants_activity();
+        if front_end_supports_it {
             return Err(tr!(
                 "view-server-too-old",
                 "This server is too old for that. Ask its operator to upgrade it."
@@ -53,6 +71,7 @@ impl View {
         Err("That only works in the web app and in the full-screen terminal client.".to_owned())
     }
 
+    /// Performs an action, or returns why that isn't possible.
     fn try_attention_action(&mut self, action: AttentionAction) -> Result<(), String> {
         let works_without_activity = matches!(
             action,
@@ -79,14 +98,16 @@ impl View {
                     panel.load_more(now);
                 }
             }
-            AttentionAction::PreviewUnread(wanted) => self.unread.show(wanted),
+            AttentionAction::PreviewUnread(conversations) => self.unread.show(conversations),
             AttentionAction::RefreshUnread => self.unread.refresh(),
             AttentionAction::CloseActivity => self.attention.panel = None,
             AttentionAction::OpenItem(id) => self.open_activity_item(&id),
             AttentionAction::DismissItem(id) => self.dismiss_activity_item(&id),
             AttentionAction::MarkActivityRead => self.mark_all_read(MarkAllRead::Activity)?,
             AttentionAction::MarkConversationRead(conv) => {
-                for room in self.session.imported.earlier(conv).collect::<Vec<_>>() {
+                // A direct conversation may keep its earlier history in imported rooms.
+                let imported_rooms: Vec<_> = self.session.imported.earlier(conv).collect();
+                for room in imported_rooms {
                     self.mark_all_read(MarkAllRead::Conversation(room))?;
                 }
                 self.mark_all_read(MarkAllRead::Conversation(room_of(conv, self.session.me())))?;
@@ -99,6 +120,7 @@ impl View {
                 }
             }
             AttentionAction::SetFollowing(follows) => {
+                // A thread is identified by its root, which is its first message.
                 let (_, reply) = self.conversations.thread_reply().ok_or_else(no_thread)?;
                 self.set_flag(conv, reply.root, FlagChange::Follow(reply.root, follows));
             }
@@ -118,7 +140,9 @@ impl View {
                 }
             }
             AttentionAction::Acknowledge(id) => {
-                react(id, ACKNOWLEDGEMENT, Some(true), &mut self.conversations, &mut self.session);
+                // An urgent message is acknowledged by adding a particular reaction to it.
+                let add = Some(true);
+                react(id, ACKNOWLEDGEMENT, add, &mut self.conversations, &mut self.session);
             }
             AttentionAction::RestrictRoomMentions(is_restricted) => {
                 let ConversationId::Room(room) = conv else {
@@ -126,10 +150,11 @@ impl View {
                     return Ok(());
                 };
                 let request = SetRoomMentions::new(RoomMentionRule::new(room, is_restricted));
-                let purpose = RequestPurpose::Done(describe_rule(is_restricted).to_owned());
+                let purpose = RequestPurpose::Done(describe_mention_rule(is_restricted));
                 self.session.request_feature(conv, purpose, &request);
             }
             AttentionAction::SetDoNotDisturb(pause) => self.change_notifications(|settings| {
+                // The pause is stored as its end: long ago for off, and never for on.
                 settings.paused_until_ms = match pause {
                     DoNotDisturb::Off => 0,
                     DoNotDisturb::On => u64::MAX,
@@ -138,12 +163,9 @@ impl View {
             })?,
             AttentionAction::SetQuietHours(hours) => self.set_quiet_hours(hours)?,
             AttentionAction::SetWeekendQuietHours(hours) => {
-                let zone = self.preferences.notifications.time_zone.clone();
-                self.change_notifications(|settings| {
-                    settings.weekend_quiet_hours = hours;
-                    settings.time_zone = zone.unwrap_or_else(|| settings.time_zone.clone());
-                })?;
+                self.change_quiet_hours(|settings| settings.weekend_quiet_hours = hours)?;
             }
+            // This sets whether a mention needs an `@`, or the user's bare name counts too.
             AttentionAction::SetRequiresAt(is_on) => {
                 self.change_notifications(|settings| settings.requires_at = is_on)?;
             }
@@ -157,6 +179,7 @@ impl View {
         Ok(())
     }
 
+    /// Goes to the message of the open panel's item with this ID. For a thread, also opens it.
     fn open_activity_item(&mut self, id: &str) {
         let Some(panel) = &self.attention.panel else { return };
         let Some(row) = panel.row(id) else { return };
@@ -167,11 +190,15 @@ impl View {
         }
     }
 
+    /// Marks the open panel's item with this ID as read. A saved message is removed from the saved
+    /// ones instead.
     fn dismiss_activity_item(&mut self, id: &str) {
         let Some(panel) = &self.attention.panel else { return };
         let Some(row) = panel.row(id) else { return };
 
         let (room, change) = row.dismissal();
+
+        // If the item is unread because the user has marked it so, that mark must go too.
         if row.is_marked(&self.attention.items) {
             self.attention.items.flags.set(room, FlagChange::ClearUnread);
         }
@@ -181,7 +208,8 @@ impl View {
         self.attention.items.flags.flush(&mut self.session);
     }
 
-    /// `hours` has the start and the end, in minutes since midnight in this device's time zone.
+    /// Sets the daily quiet hours, or with `None` turns them off. `hours` has the start and the
+    /// end, in minutes since midnight in this device's time zone.
     fn set_quiet_hours(&mut self, hours: Option<(u16, u16)>) -> Result<(), String> {
         if hours.is_some_and(|(start, end)| start == end || start.max(end) >= DAY_MINUTES) {
             return Err(tr!(
@@ -190,24 +218,40 @@ impl View {
             ));
         }
 
-        let zone = self.preferences.notifications.time_zone.clone();
+        self.change_quiet_hours(|settings| settings.quiet_hours = hours)
+    }
+
+    /// Applies `change` to the quiet hours. They are local times, so this device's time zone is
+    /// stored with them, if the front end has reported it.
+    fn change_quiet_hours(
+        &mut self,
+        change: impl FnOnce(&mut NotificationPreferences),
+    ) -> Result<(), String> {
+        let device_zone = self.preferences.notifications.time_zone.clone();
         self.change_notifications(|settings| {
-            settings.quiet_hours = hours;
-            settings.time_zone = zone.unwrap_or_else(|| settings.time_zone.clone());
+            change(settings);
+            if let Some(zone) = device_zone {
+                settings.time_zone = zone;
+            }
         })
     }
 
+    /// Changes a flag on a message of `conv`, and sends the change.
     fn set_flag(&mut self, conv: ConversationId, message: MessageRef, change: FlagChange) {
-        self.attention.items.flags.set(self.session.identity(conv, message).room, change);
+        // The flag belongs to the room that stores the message, which may be an imported one.
+        let room = self.session.identity(conv, message).room;
+        self.attention.items.flags.set(room, change);
         self.attention.items.flags.flush(&mut self.session);
         self.composer.save_later(&self.session);
     }
 
+    /// Applies `change` to the account's notification settings, and sends them. Fails offline.
     fn change_notifications(
         &mut self,
         change: impl FnOnce(&mut NotificationPreferences),
     ) -> Result<(), String> {
-        // The request replaces all preferences, so the stored ones must be known.
+        // The request replaces all settings, so the stored ones must be known. They arrive with the
+        // conversation list, which the follower may still be waiting for.
         if !self.session.can_use_activity() || self.follower.is_waiting() {
             return Err(offline_text());
         }
@@ -222,11 +266,15 @@ impl View {
             return Err(offline_text());
         }
 
+        // The server updates the unread counts. Here, clear the user's own "unread" marks, and the
+        // dividers that are drawn above the first unread message.
         let me = self.session.me();
         let active = self.conversations.active_id();
         for (conv, conversation) in self.conversations.iter_mut() {
             let room = room_of(*conv, me);
-            if scope != MarkAllRead::Everything && scope != MarkAllRead::Conversation(room) {
+            let is_in_scope =
+                scope == MarkAllRead::Everything || scope == MarkAllRead::Conversation(room);
+            if !is_in_scope {
                 continue;
             }
 
@@ -235,6 +283,7 @@ impl View {
             }
             conversation.divider = None;
             if active == Some(*conv) {
+                // Let the read position follow the screen again.
                 self.navigation.release_reading();
             }
         }
@@ -244,6 +293,8 @@ impl View {
         Ok(())
     }
 
+    /// Marks the active conversation as unread from the entry `id` on. For a reply that appears
+    /// only in its thread, that thread becomes unread instead.
     fn mark_unread(&mut self, id: EntryId) -> Result<(), String> {
         let Some((conv, message, entry)) = self.conversations.target(id) else { return Ok(()) };
         if self.session.imported.room_of(conv, message).is_some() {
@@ -254,38 +305,41 @@ impl View {
         }
 
         let Some(key) = entry.key else { return Ok(()) };
-        let thread = entry.only_in_thread();
+        let thread_root = entry.only_in_thread();
         let Some(conversation) = self.conversations.get_mut(&conv) else { return Ok(()) };
-        let count = if let Some(root) = thread {
+        let unread_count = if let Some(root) = thread_root {
+            // Follow the thread, and close it. While it is open, the reply would be marked as read
+            // again at once.
             self.set_flag(conv, root, FlagChange::Follow(root, true));
-            0
+            self.messages.close_thread(conv, &mut self.conversations);
+            THREAD_ONLY_UNREAD_COUNT
         } else {
-            let is_counted =
+            // Count the visible messages from the marked one on. A local entry has no key, and
+            // `None` is less than any key.
+            let is_visible_message =
                 |entry: &&RawEntry| entry.mid.is_some() && self.preferences.is_wanted(entry);
-            let later = conversation.timeline.newest_first().filter(|entry| entry.key >= Some(key));
+            let from_mark =
+                conversation.timeline.newest_first().filter(|entry| entry.key >= Some(key));
+            let message_count = from_mark.filter(is_visible_message).count();
 
             // Leave out the messages that the conversation already counts as unread.
-            let count =
-                later.filter(is_counted).count().saturating_sub(conversation.counts.unread.into());
+            let newly_unread = message_count.saturating_sub(conversation.counts.unread.into());
             conversation.divider = Some(Divider::At(key));
+
+            // Don't let the messages on screen become read again until the user has left.
             self.navigation.hold_as_unread();
-            capped(count.max(1))
+            capped(newly_unread.max(1))
         };
 
-        if thread.is_some() {
-            // In an open thread, the reply would be marked as read again at once.
-            self.messages.close_thread(conv, &mut self.conversations);
-        }
-
         self.composer.save_later(&self.session);
-        let marked = MarkedUnread::new(message, key, count);
+        let marked = MarkedUnread::new(message, key, unread_count);
         self.attention.items.flags.mark_unread(room_of(conv, self.session.me()), marked);
         self.attention.items.flags.flush(&mut self.session);
         Ok(())
     }
 
     /// The ID of the open panel's item with this number, counting from 1.
-    pub(super) fn activity_item(&self, number: &str) -> Result<String, String> {
+    pub(super) fn activity_item_id(&self, number: &str) -> Result<String, String> {
         let panel = self.render_activity().and_then(|activity| activity.panel).unwrap_or_default();
         let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
         match index.and_then(|index| panel.items.get(index)) {
@@ -294,157 +348,183 @@ impl View {
         }
     }
 
-    /// Runs a command. If it fails, `draft` returns to the composer.
+    /// Runs a command in `conv`, the active conversation. If the command fails, `draft`, the text
+    /// that the user has submitted, returns to the composer, and the error is shown.
     pub(super) fn run_attention_command(
         &mut self,
         conv: ConversationId,
         command: AttentionCommand,
         draft: &str,
     ) {
-        let result = self.answer_attention_command(conv, command);
-        if result != Ok(true) {
+        let result = self.try_attention_command(conv, command);
+        let has_succeeded = result == Ok(true);
+        if !has_succeeded {
             self.composer.set_draft(draft.to_owned(), &mut self.conversations, &self.session);
         }
-        if let Err(problem) = result {
-            self.show_note(conv, EntryKind::Error, problem);
+        if let Err(error) = result {
+            self.show_note(conv, EntryKind::Error, error);
         }
     }
 
-    /// Runs a command and shows its answer. Returns whether the command's text was accepted, or
-    /// else a problem that the user has not been shown yet.
-    fn answer_attention_command(
+    /// Runs a command, and returns `Ok(true)` if it has succeeded. `Ok(false)` means that the text
+    /// of an urgent message was not accepted, and that the user has already been told why.
+    fn try_attention_command(
         &mut self,
         conv: ConversationId,
         command: AttentionCommand,
     ) -> Result<bool, String> {
         self.require_activity()?;
-        if let AttentionCommand::Urgent(text) = &command {
-            return Ok(self.send_urgent(conv, text));
-        }
-
-        let answer = self.try_attention_command(conv, command)?;
-        if !answer.is_empty() {
-            self.show_note(conv, EntryKind::Info, answer);
+        match command {
+            AttentionCommand::Urgent(text) => return Ok(self.send_urgent(conv, &text)),
+            AttentionCommand::Activity(arguments) => {
+                let action = self.activity_action(&arguments)?;
+                self.try_attention_action(action)?;
+            }
+            AttentionCommand::Acknowledge { words } => self.run_acknowledge(&words)?,
+            AttentionCommand::MarkRead(scope) => {
+                let action = match scope.as_str() {
+                    "" => AttentionAction::MarkConversationRead(conv),
+                    "all" => AttentionAction::MarkEverythingRead,
+                    // `incomplete` returns the usage of a command.
+                    _ => return Err(incomplete("markread")),
+                };
+                self.try_attention_action(action)?;
+            }
+            AttentionCommand::MarkUnread { words } => {
+                let me = self.session.me();
+                let id = self.choose_message(&words, |message, _| message.author != me)?;
+                self.try_attention_action(AttentionAction::MarkUnread(id))?;
+            }
+            AttentionCommand::Later { words } => self.toggle_saved(conv, &words)?,
+            AttentionCommand::Follow(follows) => {
+                self.try_attention_action(AttentionAction::SetFollowing(follows))?;
+                let confirmation = if follows {
+                    tr!("view-thread-followed", "You follow this thread.")
+                } else {
+                    tr!("view-thread-unfollowed", "You no longer follow this thread.")
+                };
+                self.show_note(conv, EntryKind::Info, confirmation);
+            }
+            // This toggles whether the next reply in the open thread also goes to the room.
+            AttentionCommand::Broadcast => {
+                let thread = self.conversations.active().and_then(|active| active.thread.as_ref());
+                let turns_on = thread.is_some_and(|thread| !thread.also_sends_to_room);
+                self.try_attention_action(AttentionAction::SetAlsoSendToRoom(turns_on))?;
+            }
+            AttentionCommand::RoomMentions(who) => self.run_room_mentions(conv, &who)?,
+            AttentionCommand::DoNotDisturb(argument) => {
+                let current = self.preferences.notifications.render(&self.session).do_not_disturb;
+                let pause = parse_do_not_disturb(&argument, current, self.session.clock_ms())?;
+                self.try_attention_action(AttentionAction::SetDoNotDisturb(pause))?;
+                self.show_notification_settings(conv);
+            }
+            // Without arguments, these two commands only show the settings.
+            AttentionCommand::QuietHours(arguments) => {
+                if !arguments.is_empty() {
+                    self.try_attention_action(quiet_hours_action(&arguments)?)?;
+                }
+                self.show_notification_settings(conv);
+            }
+            AttentionCommand::Alerts(arguments) => {
+                if !arguments.is_empty() {
+                    self.try_attention_action(alerts_action(&arguments)?)?;
+                }
+                self.show_notification_settings(conv);
+            }
         }
         Ok(true)
     }
 
-    /// Returns whether the text was accepted. If not, it shows an error.
+    /// Sends an urgent message, as a reply if the composer is set to reply. Returns whether the
+    /// text was accepted. If it wasn't, the user has been shown an error.
     fn send_urgent(&mut self, conv: ConversationId, text: &str) -> bool {
         let reply = match self.composer.mode(&self.conversations) {
             Some(Mode::Reply(reply)) => Some(*reply),
             _ => None,
         };
         let options = SendOptions { is_urgent: true, ..self.send_options(conv, reply) };
-        let is_sent = self.send_with(conv, text, options);
-        if is_sent {
+        let is_accepted = self.send_with(conv, text, options);
+        if is_accepted {
+            // End the composer's reply mode.
             self.conversations.take_reply(conv);
         }
-        is_sent
+        is_accepted
     }
 
-    /// Runs a command as the matching action. Returns the answer to show, which may be empty.
-    fn try_attention_command(
-        &mut self,
-        conv: ConversationId,
-        command: AttentionCommand,
-    ) -> Result<String, String> {
-        use AttentionAction as Action;
-        let me = self.session.me();
-        let now_ms = self.session.clock_ms();
-        let chosen = |words: &str, fits: &dyn Fn(MessageRef, &RawEntry) -> bool| {
-            choose(words, fits, &self.preferences, &self.conversations, &self.session)
-        };
-        let settings = self.preferences.notifications.render(&self.session);
-        let (action, answer) = match command {
-            AttentionCommand::Activity(arguments) => {
-                (self.activity_action(&arguments)?, String::new())
-            }
-            AttentionCommand::Acknowledge { words }
-                if words == "all" && chosen("", &|_, entry| entry.alert.is_some()).is_ok() =>
-            {
-                self.paging.act(
-                    PagingAction::AcknowledgeAll,
-                    &self.conversations,
-                    &mut self.session,
-                );
-                return Ok(String::new());
-            }
-            AttentionCommand::Acknowledge { words } => {
-                let id = chosen(&words, &|_, entry| entry.awaits_acknowledgement_by(me));
-                let id = id.map_err(|_| {
-                    tr!(
-                        "view-nothing-to-acknowledge",
-                        "No loaded message waits for your acknowledgement."
-                    )
-                })?;
-                (Action::Acknowledge(id), String::new())
-            }
-            AttentionCommand::MarkRead(scope) => match scope.as_str() {
-                "" => (Action::MarkConversationRead(conv), String::new()),
-                "all" => (Action::MarkEverythingRead, String::new()),
-                _ => return Err(incomplete("markread")),
-            },
-            AttentionCommand::MarkUnread { words } => {
-                let id = chosen(&words, &|message, _| message.author != me)?;
-                (Action::MarkUnread(id), String::new())
-            }
-            AttentionCommand::Later { words } => {
-                let id = chosen(&words, &|_, _| true)?;
-                let is_saved = self.conversations.target(id).is_some_and(|(_, message, _)| {
-                    let room = self.session.identity(conv, message).room;
-                    self.attention.items.is_saved(room, message)
-                });
-                let answer = if is_saved {
-                    tr!("view-unsaved", "Removed from your saved messages.")
-                } else {
-                    tr!("view-saved", "Saved for later. /saved lists your saved messages.")
-                };
-                (Action::SetSaved(id, !is_saved), answer)
-            }
-            AttentionCommand::Follow(true) => {
-                (Action::SetFollowing(true), tr!("view-thread-followed", "You follow this thread."))
-            }
-            AttentionCommand::Follow(false) => (
-                Action::SetFollowing(false),
-                tr!("view-thread-unfollowed", "You no longer follow this thread."),
-            ),
-            AttentionCommand::Broadcast => {
-                let thread = self.conversations.active().and_then(|active| active.thread.as_ref());
-                let turns_on = thread.is_some_and(|thread| !thread.also_sends_to_room);
-                (Action::SetAlsoSendToRoom(turns_on), String::new())
-            }
-            AttentionCommand::RoomMentions(who) => match who.as_str() {
-                "" => return Ok(describe_rule(self.attention.rules.is_restricted(conv))),
-                "all" | "everyone" => (Action::RestrictRoomMentions(false), String::new()),
-                "moderators" | "ops" => (Action::RestrictRoomMentions(true), String::new()),
-                _ => {
-                    return Err(tr!(
-                        "view-usage",
-                        "Usage: {usage}",
-                        usage = "/room mentions [all|moderators]"
-                    ));
-                }
-            },
-            AttentionCommand::QuietHours(arguments) | AttentionCommand::Alerts(arguments)
-                if arguments.is_empty() =>
-            {
-                return Ok(describe(&settings, now_ms));
-            }
-            command => {
-                let action = setting_action(command, settings.do_not_disturb, now_ms)?;
-                self.try_attention_action(action)?;
+    /// Acknowledges the last message that contains `words` and waits for the user to do so.
+    ///
+    /// The word `all` is special in a conversation that has alerts from a monitoring system. There
+    /// it acknowledges all of those alerts, which the `paging` part does.
+    fn run_acknowledge(&mut self, words: &str) -> Result<(), String> {
+        let means_all_alerts =
+            words == "all" && self.choose_message("", |_, entry| entry.alert.is_some()).is_ok();
+        if means_all_alerts {
+            self.paging.act(PagingAction::AcknowledgeAll, &self.conversations, &mut self.session);
+            return Ok(());
+        }
 
-                let changed = self.preferences.notifications.render(&self.session);
-                return Ok(describe(&changed, now_ms));
+        let me = self.session.me();
+        let Ok(id) = self.choose_message(words, |_, entry| entry.awaits_acknowledgement_by(me))
+        else {
+            return Err(tr!(
+                "view-nothing-to-acknowledge",
+                "No loaded message waits for your acknowledgement."
+            ));
+        };
+        self.try_attention_action(AttentionAction::Acknowledge(id))
+    }
+
+    /// Saves the last message that contains `words` for later. If that message is already saved,
+    /// removes it from the saved ones.
+    fn toggle_saved(&mut self, conv: ConversationId, words: &str) -> Result<(), String> {
+        let id = self.choose_message(words, |_, _| true)?;
+        let was_saved = self.conversations.target(id).is_some_and(|(_, message, _)| {
+            let room = self.session.identity(conv, message).room;
+            self.attention.items.is_saved(room, message)
+        });
+        self.try_attention_action(AttentionAction::SetSaved(id, !was_saved))?;
+
+        let confirmation = if was_saved {
+            tr!("view-unsaved", "Removed from your saved messages.")
+        } else {
+            tr!("view-saved", "Saved for later. /saved lists your saved messages.")
+        };
+        self.show_note(conv, EntryKind::Info, confirmation);
+        Ok(())
+    }
+
+    /// Executes `/room mentions`, which sets `who` may mention the whole room. If `who` is empty,
+    /// shows the current rule.
+    fn run_room_mentions(&mut self, conv: ConversationId, who: &str) -> Result<(), String> {
+        let is_restricted = match who {
+            "" => {
+                let rule = describe_mention_rule(self.attention.rules.is_restricted(conv));
+                self.show_note(conv, EntryKind::Info, rule);
+                return Ok(());
+            }
+            "all" | "everyone" => false,
+            "moderators" | "ops" => true,
+            _ => {
+                return Err(tr!(
+                    "view-usage",
+                    "Usage: {usage}",
+                    usage = "/room mentions [all|moderators]"
+                ));
             }
         };
-        self.try_attention_action(action)?;
-        Ok(answer)
+        self.try_attention_action(AttentionAction::RestrictRoomMentions(is_restricted))
+    }
+
+    /// Describes the user's current notification settings in a note in `conv`.
+    fn show_notification_settings(&mut self, conv: ConversationId) {
+        let settings = self.preferences.notifications.render(&self.session);
+        let description = describe(&settings, self.session.clock_ms());
+        self.show_note(conv, EntryKind::Info, description);
     }
 
     /// The action of `/activity` with these arguments.
     fn activity_action(&self, arguments: &str) -> Result<AttentionAction, String> {
+        // `split` returns the first word and the rest.
         Ok(match split(arguments) {
             ("" | "all", "") => AttentionAction::OpenActivity(ActivityFilter::All),
             ("unread", "") => AttentionAction::OpenActivity(ActivityFilter::Unread),
@@ -454,7 +534,7 @@ impl View {
             ("more", "") => AttentionAction::LoadMoreActivity,
             ("close", "") => AttentionAction::CloseActivity,
             ("read", "") => AttentionAction::MarkActivityRead,
-            ("dismiss", number) => AttentionAction::DismissItem(self.activity_item(number)?),
+            ("dismiss", number) => AttentionAction::DismissItem(self.activity_item_id(number)?),
             _ => {
                 return Err(tr!(
                     "view-usage",
@@ -466,47 +546,65 @@ impl View {
     }
 }
 
-/// The action of a command that changes a notification setting.
-fn setting_action(
-    command: AttentionCommand,
-    pause: DoNotDisturb,
+/// Parses the argument of `/dnd`: `on`, `off`, or a duration that starts at `now_ms`. An empty
+/// argument toggles the `current` state.
+fn parse_do_not_disturb(
+    argument: &str,
+    current: DoNotDisturb,
     now_ms: u64,
-) -> Result<AttentionAction, String> {
-    Ok(match command {
-        AttentionCommand::DoNotDisturb(time) => AttentionAction::SetDoNotDisturb(match &*time {
-            "" if pause == DoNotDisturb::Off => DoNotDisturb::On,
-            "" | "off" => DoNotDisturb::Off,
-            "on" => DoNotDisturb::On,
-            time => {
-                let duration_ms = parse_duration_ms(time).ok_or_else(|| incomplete("dnd"))?;
-                DoNotDisturb::Until(now_ms.saturating_add(duration_ms))
-            }
-        }),
-        AttentionCommand::QuietHours(ref hours) if let ("weekend", hours) = split(hours) => {
-            AttentionAction::SetWeekendQuietHours(match hours {
-                "off" => None,
-                "all" => Some((0, 0)),
-                hours => Some(parse_hours(hours).ok_or_else(|| incomplete("quiet-hours"))?),
-            })
+) -> Result<DoNotDisturb, String> {
+    Ok(match argument {
+        "" if current == DoNotDisturb::Off => DoNotDisturb::On,
+        "" | "off" => DoNotDisturb::Off,
+        "on" => DoNotDisturb::On,
+        duration => {
+            let duration_ms = parse_duration_ms(duration).ok_or_else(|| incomplete("dnd"))?;
+            DoNotDisturb::Until(now_ms.saturating_add(duration_ms))
         }
-        AttentionCommand::QuietHours(hours) => AttentionAction::SetQuietHours(match &*hours {
-            "off" => None,
-            hours => Some(parse_hours(hours).ok_or_else(|| incomplete("quiet-hours"))?),
-        }),
-        AttentionCommand::Alerts(ref setting)
-            if let (name, value @ ("on" | "off")) = split(setting) =>
-        {
-            match name {
-                "name" => AttentionAction::SetRequiresAt(value == "off"),
-                "urgent" => AttentionAction::SetSilencesUrgent(value == "off"),
-                _ => return Err(incomplete("alerts")),
-            }
-        }
-        _ => return Err(incomplete("alerts")),
     })
 }
 
-fn describe_rule(is_restricted: bool) -> String {
+/// The action of `/quiet-hours` with these arguments: `off`, or hours such as `22:00-7:30`. After
+/// the word `weekend`, they apply to Saturdays and Sundays, and may also be `all`.
+fn quiet_hours_action(arguments: &str) -> Result<AttentionAction, String> {
+    let usage = || incomplete("quiet-hours");
+    if let ("weekend", weekend_hours) = split(arguments) {
+        let hours = match weekend_hours {
+            "off" => None,
+            "all" => Some(ALL_DAY),
+            range => Some(parse_hours(range).ok_or_else(usage)?),
+        };
+        return Ok(AttentionAction::SetWeekendQuietHours(hours));
+    }
+
+    let hours = match arguments {
+        "off" => None,
+        range => Some(parse_hours(range).ok_or_else(usage)?),
+    };
+    Ok(AttentionAction::SetQuietHours(hours))
+}
+
+/// The action of `/alerts` with these arguments: `name` or `urgent`, and then `on` or `off`.
+fn alerts_action(arguments: &str) -> Result<AttentionAction, String> {
+    let (setting, value) = split(arguments);
+    let is_off = match value {
+        "on" => false,
+        "off" => true,
+        _ => return Err(incomplete("alerts")),
+    };
+
+    // The command says what notifies the user, whereas the stored settings say what doesn't.
+    match setting {
+        // If the bare name doesn't notify, a mention requires an `@`.
+        "name" => Ok(AttentionAction::SetRequiresAt(is_off)),
+        // If urgency doesn't notify, muting and quiet hours silence urgent messages too.
+        "urgent" => Ok(AttentionAction::SetSilencesUrgent(is_off)),
+        _ => Err(incomplete("alerts")),
+    }
+}
+
+/// The sentence that says who may mention the whole room.
+fn describe_mention_rule(is_restricted: bool) -> String {
     if is_restricted {
         tr!(
             "view-room-mentions-moderators",
@@ -517,6 +615,7 @@ fn describe_rule(is_restricted: bool) -> String {
     }
 }
 
+/// The error for an action that needs an open thread.
 fn no_thread() -> String {
     tr!("view-no-thread", "No thread is open. /thread opens one.")
 }

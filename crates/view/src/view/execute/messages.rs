@@ -1,6 +1,10 @@
 //! Executes the slash commands about messages, such as `/edit`, `/reply`, `/react` and `/search`.
 //!
-//! Most of them pick their message by `words`: it is the last one that contains those words.
+//! Most commands choose their message by `words`: it is the last loaded message that contains them.
+//! For example, `/thread lunch` opens the thread of the last message with "lunch" in it. Empty
+//! words match every message.
+//!
+//! The error of each function here is a text for the user, which has not been shown yet.
 
 use chatty_protocol::features::timeline::annotations::ClearReaction;
 use chatty_protocol::types::message::MessageRef;
@@ -15,7 +19,8 @@ use crate::tr;
 use crate::view::View;
 
 impl View {
-    /// Runs a command. If it fails, `draft` returns to the composer.
+    /// Runs a command in `conv`, the active conversation. If the command fails, the error is shown,
+    /// and `draft`, the text that the user has submitted, returns to the composer.
     pub(super) fn run_message_command(
         &mut self,
         conv: ConversationId,
@@ -23,16 +28,17 @@ impl View {
         draft: &str,
     ) {
         let result = self.try_message_command(conv, command);
-        if let Err(problem) = &result {
-            self.show_note(conv, EntryKind::Error, problem.clone());
+        let has_succeeded = result == Ok(true);
+        if let Err(error) = result {
+            self.show_note(conv, EntryKind::Error, error);
         }
-        if result != Ok(true) {
+        if !has_succeeded {
             self.composer.set_draft(draft.to_owned(), &mut self.conversations, &self.session);
         }
     }
 
-    /// Returns whether the command's text was accepted, or else a problem that the user has not
-    /// been shown yet.
+    /// Runs a command, and returns `Ok(true)` if it has succeeded. `Ok(false)` means that the text
+    /// of an edit or a reply was not accepted, and that the user has already been told why.
     fn try_message_command(
         &mut self,
         conv: ConversationId,
@@ -50,6 +56,8 @@ impl View {
                 if !text.is_empty() {
                     return Ok(self.edit(id, &text));
                 }
+
+                // Without a new text, the user edits the message in the composer.
                 self.start_edit(id);
             }
             MessageCommand::Delete { words } => {
@@ -65,22 +73,27 @@ impl View {
                 delete_entry(id, &mut self.conversations, &mut self.session);
             }
             MessageCommand::Reply { nick, text } => {
-                let nick = nick.as_deref().map(fold);
-                let id = self.choose_message("", |message, entry| match (&nick, &entry.who) {
-                    (Some(nick), Some((_, author))) => *nick == fold(author),
-                    _ => message.author != me,
-                })?;
+                // Reply to the last message by `nick`, or without a nickname by any other user.
+                // `fold` normalises names for comparison.
+                let wanted_nick = nick.as_deref().map(fold);
+                let id =
+                    self.choose_message("", |message, entry| match (&wanted_nick, &entry.who) {
+                        (Some(wanted), Some((_, author_nick))) => *wanted == fold(author_nick),
+                        _ => message.author != me,
+                    })?;
                 return Ok(self.reply_to_entry(id, &text));
             }
-            MessageCommand::React { emoji, words, add } => {
-                let qualified = crate::emoji::lookup(&emoji).unwrap_or(&emoji);
-                // A reaction can only be removed from a message to which the user has added it.
-                let id = self.choose_message(&words, |_, entry| {
+            MessageCommand::React { emoji, words, add: is_adding } => {
+                let emoji = canonical_emoji(&emoji);
+                let has_my_reaction = |entry: &RawEntry| {
                     let mut reactions = entry.reactions.iter();
-                    add || reactions
-                        .any(|reaction| reaction.emoji == qualified && reaction.includes(me))
-                })?;
-                react(id, qualified, Some(add), &mut self.conversations, &mut self.session);
+                    reactions.any(|reaction| reaction.emoji == emoji && reaction.includes(me))
+                };
+
+                // A reaction can only be removed from a message to which the user has added it.
+                let id =
+                    self.choose_message(&words, |_, entry| is_adding || has_my_reaction(entry))?;
+                react(id, emoji, Some(is_adding), &mut self.conversations, &mut self.session);
             }
             MessageCommand::Vote(choices) => crate::polls::vote_in_last(
                 conv,
@@ -101,11 +114,12 @@ impl View {
             MessageCommand::Search(query) => {
                 self.search.start(&query, &self.conversations, &mut self.session)
             }
-            MessageCommand::Notify { all, room } => {
-                let room = room.map_or(conv, |name| self.conversations.named(&name));
+            // Without a level, `set_notification_level` shows the current one.
+            MessageCommand::Notify { all: level_is_all, room: room_name } => {
+                let target = room_name.map_or(conv, |name| self.conversations.named(&name));
                 self.preferences.set_notification_level(
-                    room,
-                    all,
+                    target,
+                    level_is_all,
                     &mut self.conversations,
                     &mut self.session,
                 )?;
@@ -114,6 +128,7 @@ impl View {
                 self.navigation.jump_to_latest(conv, &mut self.conversations, &mut self.session)
             }
             MessageCommand::Goto(target) => self.go_to_target(&target)?,
+            // The terminal handles these itself, so they get here only from other front ends.
             MessageCommand::Upload(_) | MessageCommand::Save(_) => {
                 return Err(tr!(
                     "view-terminal-only",
@@ -125,8 +140,9 @@ impl View {
         Ok(true)
     }
 
-    /// The last message that contains `words` and for which `fits` is true.
-    fn choose_message(
+    /// The entry of the last loaded message that contains `words` and for which `fits` is true. It
+    /// is an error if there is none.
+    pub(super) fn choose_message(
         &self,
         words: &str,
         fits: impl Fn(MessageRef, &RawEntry) -> bool,
@@ -134,12 +150,12 @@ impl View {
         choose(words, fits, &self.preferences, &self.conversations, &self.session)
     }
 
-    /// Clears an emoji's reactions from the last message that has any and contains `words`.
+    /// Removes everyone's reactions with `emoji` from the last message that has such reactions and
+    /// contains `words`.
     fn clear_reaction(&mut self, emoji: &str, words: &str) -> Result<(), String> {
-        let qualified = |emoji: &str| crate::emoji::lookup(emoji).unwrap_or(emoji).to_owned();
-        let emoji = qualified(emoji);
+        let emoji = canonical_emoji(emoji).to_owned();
         let id = self.choose_message(words, |_, entry| {
-            entry.reactions.iter().any(|reaction| qualified(&reaction.emoji) == emoji)
+            entry.reactions.iter().any(|reaction| canonical_emoji(&reaction.emoji) == emoji)
         })?;
 
         let (conv, message, _) = self.conversations.target(id).ok_or_else(no_match)?;
@@ -157,13 +173,16 @@ impl View {
             return Ok(());
         }
 
+        // With words, any message can start a thread. Without, it must already belong to one.
         let chosen = self.choose_message(words, |_, entry| {
-            !words.is_empty() || entry.reply.is_some() || entry.replies > 0
+            let belongs_to_thread = entry.reply.is_some() || entry.replies > 0;
+            !words.is_empty() || belongs_to_thread
         });
 
-        // A placeholder for a thread's first message wins if it comes after the chosen message.
-        let placeholder = self.conversations.last_placeholder(words, chosen.as_ref().ok().copied());
-        let id = match placeholder {
+        // A placeholder is an entry that stands for a thread's first message if that is missing. A
+        // matching placeholder wins if it comes after the chosen message, or if none was chosen.
+        let chosen_id = chosen.as_ref().ok().copied();
+        let id = match self.conversations.last_placeholder(words, chosen_id) {
             Some(placeholder) => placeholder,
             None => chosen?,
         };
@@ -191,16 +210,18 @@ impl View {
         Ok(())
     }
 
-    /// Opens a message by its link, or by its number in the Activity panel or the search results.
+    /// Executes `/goto`. `target` is a message's link or a number, counting from 1. A number refers
+    /// to an item of the Activity panel if that is open, and otherwise to a search result.
     fn go_to_target(&mut self, target: &str) -> Result<(), String> {
         let Ok(number) = target.parse::<usize>() else {
             self.navigation.open_message(target, &mut self.conversations, &self.session);
             return Ok(());
         };
 
-        if self.attention.panel.is_some() {
-            let item = self.activity_item(target)?;
-            self.act_on_attention(AttentionAction::OpenItem(item));
+        let is_activity_open = self.attention.panel.is_some();
+        if is_activity_open {
+            let item_id = self.activity_item_id(target)?;
+            self.act_on_attention(AttentionAction::OpenItem(item_id));
             return Ok(());
         }
 
@@ -212,6 +233,7 @@ impl View {
         Ok(())
     }
 
+    /// Cancels the newest unfinished upload, and confirms that in `conv`.
     fn cancel_last_upload(&mut self, conv: ConversationId) -> Result<(), String> {
         let Some(last) = self.files.render_uploads().pop() else {
             return Err(tr!("view-no-transfer", "There is no transfer to cancel."));
@@ -223,4 +245,10 @@ impl View {
         self.show_note(conv, EntryKind::Info, text);
         Ok(())
     }
+}
+
+/// The standard form of an emoji that is given as itself or by its name. An unknown one is returned
+/// unchanged.
+fn canonical_emoji(emoji: &str) -> &str {
+    crate::emoji::lookup(emoji).unwrap_or(emoji)
 }
