@@ -1,4 +1,8 @@
-//! Adds a user to a room.
+//! Requests for adding another user to a room, and for finding the users whom a message mentions
+//! but who are not in its room.
+//!
+//! *Adding* makes the user a member at once. *Admitting*, which the request `AdmitUser` does, only
+//! allows the user to join. A *visitor*, who has no account, can only be admitted.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -6,33 +10,35 @@ use serde::{Deserialize, Serialize};
 use crate::features::user_ref::UserRef;
 use crate::types::id::{AccountId, RoomId};
 
-/// Makes a user a member of a room. [`ErrorReason::JoinFirst`](crate::wire::session::ErrorReason::JoinFirst) means that they can only be admitted.
+/// Makes another user a member of a room at once.
 ///
-/// - Response: `Done`. After the refusal `join-first`, use `AdmitUser`: the user is a visitor, or a server is too
-///   old.
+/// - Response: `Done`. After the refusal `join-first`, use `AdmitUser` instead: the user is a
+///   visitor, or a server is too old.
 #[request(140, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct AddMember {
     /// The room.
     pub room: RoomId,
-    /// The user.
+    /// The user to add.
     pub user: UserRef,
 }
 
-/// Who added the recipient to a room. It precedes the room in their conversation list, if they were ever added.
+/// Says who added the recipient to a room. If they were ever added, this update is sent before the
+/// room's entry in their conversation list.
 #[update(90)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct AddedBy {
     /// The room.
     pub room: RoomId,
-    /// The user and their nickname. `None` if the recipient has joined by themselves since.
+    /// The account and nickname of the user who added the recipient. `None` if the recipient has
+    /// joined by themselves since.
     pub user: Option<(AccountId, String)>,
 }
 
-/// Asks whom a text mentions with `@` who is not a member of a room, in order to add them. Answered by
-/// [`MentionedOutsiders`], and then `Done`.
+/// Finds the users whom a text mentions with `@` but who are not members of a room, so that the
+/// author can add them.
 ///
 /// - Response: `MentionedOutsiders` (91), then `Done`.
 #[request(141, Reads, response = MentionedOutsiders)]
@@ -41,17 +47,18 @@ pub struct AddedBy {
 pub struct FindMentionedOutsiders {
     /// The room.
     pub room: RoomId,
-    /// A message's text.
+    /// The text of the message.
     pub text: String,
 }
 
-/// The response to [`FindMentionedOutsiders`]. It includes users who can't be added, so that it reveals no block.
+/// The response to [`FindMentionedOutsiders`]. It includes users who can't be added, so that it
+/// does not reveal who has blocked the requester.
 #[update(91)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct MentionedOutsiders {
     /// The room.
     pub room: RoomId,
-    /// The users and their nicknames.
+    /// The account and nickname of each mentioned user who is not a member.
     pub users: Vec<(AccountId, String)>,
 }

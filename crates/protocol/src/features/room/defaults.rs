@@ -1,4 +1,8 @@
-//! Default rooms, which newcomers join when they first load their conversation list.
+//! Choosing the default rooms, which a new account joins automatically when it first loads its
+//! conversation list.
+//!
+//! A client loads that list with the request `FollowAccount`. Its session is then a *follower*, and
+//! also receives [`DefaultRooms`].
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -8,20 +12,22 @@ use crate::types::id::RoomId;
 /// The maximum number of default rooms.
 pub const DEFAULT_ROOMS_MAX: usize = 20;
 
-/// Makes a room a default room or an ordinary one, as the owner.
+/// Adds a room to the default rooms or removes it, as an administrator.
 ///
-/// - Response: `Done`. All followers get `DefaultRooms` (93). Newcomers join them during `FollowAccount`.
+/// - Response: `Done`. Sessions that follow their account get `DefaultRooms` (93). New accounts
+///   join those rooms during `FollowAccount`.
 #[request(143, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct SetDefaultRoom {
     /// The room.
     pub room: RoomId,
-    /// Its new state.
+    /// Whether the room becomes a default room, or stops being one.
     pub is_default: bool,
 }
 
-/// The default rooms. Once the owner has chosen any, this is sent to all followers initially and on each change.
+/// The list of default rooms. If any was ever chosen, sessions that follow their account get this
+/// update at the start and after each change.
 #[update(93)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -1,4 +1,8 @@
-//! The room directory.
+//! Requests for the room directory, which lists the rooms that a user can find.
+//!
+//! Both requests are answered with a [`RoomList`]. [`ListRooms`] is from the first release, and
+//! leaves out archived rooms. [`ListAllRooms`] includes them. A list entry has no field that says
+//! so, and the server therefore sends [`DirectoryMarks`] before the list.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -6,28 +10,28 @@ use serde::{Deserialize, Serialize};
 use crate::types::id::{RequestId, RoomId};
 use crate::wire::session::RoomList;
 
-/// Asks for the rooms that are not archived. Answered by [`RoomList`](crate::wire::session::RoomList).
+/// Asks for the rooms that are not archived. The response is a [`RoomList`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ListRooms {
-    /// Echoed in the response.
+    /// The request's ID, which the response repeats.
     pub request: RequestId,
 }
 
-/// Like [`ListRooms`], with the archived rooms. Answered by any number of [`DirectoryMarks`], and then [`RoomList`](crate::wire::session::RoomList).
+/// Asks for the rooms that the user can find, including the archived ones.
 ///
-/// - Response: `DirectoryMarks` (96), then the `Rooms` list.
+/// - Response: Any number of `DirectoryMarks` (96), then the `Rooms` list.
 #[request(146, Reads, response = RoomList, also = DirectoryMarks)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ListAllRooms {}
 
-/// What [`RoomInfo`](crate::wire::session::RoomInfo) doesn't say about some of the rooms in the list that follows.
+/// Says which rooms in the list that follows are archived, and which are not fully public.
 #[update(96)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct DirectoryMarks {
-    /// Those that are archived.
+    /// The rooms that are archived.
     pub archived: Vec<RoomId>,
-    /// Those that are private or hidden, or have a key.
+    /// The rooms that are private, are hidden from the directory, or need a key (a password).
     pub restricted: Vec<RoomId>,
 }

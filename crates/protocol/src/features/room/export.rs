@@ -1,45 +1,53 @@
-//! Describes rooms and direct conversations for an export, one at a time.
+//! The request with which a client lists its user's conversations for an export. A *conversation*
+//! is a room or a direct conversation, and both have a [`RoomId`].
+//!
+//! The client walks through them in the order of their IDs. Each [`NextExportStep`] names the
+//! previous conversation, and the [`ExportStep`] in response describes the next one. A step without
+//! a conversation ends the walk. The messages are read with other requests.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
 
 use crate::types::id::{AccountId, ClusterId, RoomId};
 
-/// Requests the first conversation after this one that the user can both find and read. Answered by
-/// at least one [`ExportStep`], then `Done`.
+/// Requests the next conversation that the user can both find and read, for an export.
+///
+/// - Response: At least one `ExportStep` (45), then `Done`.
 #[request(73, Reads, response = ExportStep)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct NextExportStep {
-    /// The previous conversation.
+    /// The conversation of the previous step, or `None` for the first step.
     pub after: Option<RoomId>,
 }
 
-/// The next conversation. A long list of members continues in further updates.
+/// The response to [`NextExportStep`]: one conversation and its members. A long list of members
+/// continues in further updates.
 #[update(45)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct ExportStep {
-    /// The cluster.
+    /// The ID of the cluster that is being exported.
     pub cluster: ClusterId,
-    /// `None` after the last one.
+    /// The next conversation, or `None` if there are no more.
     pub room: Option<RoomOutline>,
-    /// Its members with their names, including imported identities that nobody holds.
+    /// The account and name of each member. This includes imported identities that no account has
+    /// taken over.
     pub members: Vec<(AccountId, String)>,
 }
 
-/// A room or a direct conversation.
+/// The basic description of a room or a direct conversation in an export.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct RoomOutline {
-    /// Its ID.
+    /// The conversation's ID.
     pub id: RoomId,
-    /// `None` for a direct conversation.
+    /// The room's name, or `None` for a direct conversation.
     pub name: Option<String>,
-    /// Whether everyone can find and read it.
+    /// Whether everyone can find and read the conversation.
     pub is_public: bool,
-    /// Its topic.
+    /// The topic, which may be empty.
     pub topic: String,
-    /// Its founder, if they are a member.
+    /// The room's founder, if they are still a member.
     pub founder: Option<AccountId>,
 }

@@ -1,4 +1,12 @@
-//! A room's modes: its settings and lists, changed one at a time.
+//! A room's *modes*, which are its settings and lists in the form that IRC presents them. A client
+//! reads them all with [`GetRoomModes`], and changes one at a time with [`SetRoomMode`].
+//!
+//! The terms are IRC's:
+//!
+//! - A *key* is a password for joining the room.
+//! - In a *moderated* room, only moderators and *voiced* members can post.
+//! - A *mask* is a pattern of the form `nick!user@host`, such as `spam*!*@*`. A room has three
+//!   lists of masks: see [`MaskList`].
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -12,7 +20,7 @@ pub const KEY_BYTES_MAX: usize = 64;
 pub const MASK_BYTES_MAX: usize = 200;
 /// The maximum number of masks in each of a room's lists.
 pub const MASKS_MAX: usize = 100;
-/// What users outside a room see instead of its key.
+/// What a user who can't read a room sees instead of its key.
 pub const HIDDEN_KEY: &str = "*";
 
 /// One setting of a room, with its value.
@@ -28,19 +36,19 @@ pub enum RoomMode {
     MembersOnly(bool),
     /// Whether only moderators can set the topic.
     TopicLocked(bool),
-    /// The key that users need to join.
+    /// The key that users need to join, or `None` if they need none.
     Key(Option<String>),
-    /// The maximum number of members.
+    /// The maximum number of members, or `None` if there is no limit.
     Limit(Option<u32>),
-    /// Whether the member with this name is a moderator.
+    /// A member's nickname, and whether they are a moderator.
     Moderator(String, bool),
-    /// Whether the member with this name can post in a moderated room.
+    /// A member's nickname, and whether they can post while the room is moderated.
     Voice(String, bool),
-    /// Whether this mask is in a list.
+    /// A list, a mask, and whether the mask is in that list.
     Mask(MaskList, String, bool),
 }
 
-/// Changes one mode. Answered by done, after the resulting [`ModeChanged`], if anything changed.
+/// Changes one of a room's modes. The resulting [`ModeChanged`] is sent before the response.
 ///
 /// - Response: `Done`, also if nothing changed.
 #[request(82, Changes)]
@@ -48,28 +56,27 @@ pub enum RoomMode {
 pub struct SetRoomMode {
     /// The room's name.
     pub room: String,
-    /// The new value.
+    /// The mode to change, with its new value.
     pub mode: RoomMode,
 }
 
-/// Sent to the gateway sessions that have a room open, whichever request changed the mode.
-///
-/// A mode of one of the user's rooms has changed, whichever request or server changed it.
+/// Reports that one of a room's modes has changed, whichever request or server changed it. It is
+/// sent to the gateway sessions that have the room open.
 #[update(50)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ModeChanged {
     /// The room.
     pub room: RoomId,
-    /// Who changed it, and their name.
+    /// The account and nickname of the user who changed the mode.
     pub by: (AccountId, String),
-    /// The new value.
+    /// The mode that has changed, with its new value.
     pub mode: RoomMode,
 }
 
-/// Asks for the modes of the room with this name. Answered by [`RoomModes`], then done.
+/// Asks for the modes of the room with this name.
 ///
-/// - Response: `RoomModes` (51), then `Done`. A user who can't read the room gets no topic, masks or voiced
-///   members, and `*` for the key.
+/// - Response: `RoomModes` (51), then `Done`. A user who can't read the room gets no topic, masks
+///   or voiced members, and `*` for the key.
 #[request(83, Reads, response = RoomModes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetRoomModes(pub String);
@@ -77,42 +84,43 @@ pub struct GetRoomModes(pub String);
 /// An entry of a [`MaskList`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MaskEntry {
-    /// Its list.
+    /// The list that contains the mask.
     pub list: MaskList,
-    /// The pattern.
+    /// The mask, of the form `nick!user@host`.
     pub mask: String,
-    /// The name of the moderator who added it.
+    /// The name of the moderator who added the mask.
     pub by: String,
-    /// When, in Unix milliseconds.
+    /// When the mask was added, in Unix milliseconds.
     pub at_ms: u64,
 }
 
-/// A room's modes, as far as the requester can know them.
+/// The response to [`GetRoomModes`]: those of a room's modes that the requester may see.
 #[update(51)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoomModes {
     /// The room.
     pub room: RoomId,
-    /// Its name.
+    /// The room's name.
     pub name: String,
-    /// When it was created, in Unix milliseconds.
+    /// When the room was created, in Unix milliseconds.
     pub created_ms: u64,
-    /// Its topic, unless that is empty.
+    /// The topic, or `None` if it is empty or hidden from the requester.
     pub topic: Option<TopicDetails>,
-    /// The settings that are on, without those about single users or masks.
+    /// The modes that are on, except for `Moderator`, `Voice` and `Mask`.
     pub modes: Vec<RoomMode>,
-    /// The entries of all lists.
+    /// The entries of all three lists of masks.
     pub masks: Vec<MaskEntry>,
-    /// Whether a moderator has explicitly allowed users to post without joining.
+    /// Whether a moderator has explicitly allowed users to post without joining. It is `false` if
+    /// that is only the default.
     pub welcomes_outsiders: bool,
     /// The names of the voiced members.
     pub voiced: Vec<String>,
-    /// The settings as they are shown to clients that know no modes.
+    /// The room's settings in the form for clients that don't use modes.
     pub rules: RoomRules,
 }
 
 impl RoomMode {
-    /// Whether it turns its setting on.
+    /// Whether the mode is on: its flag is `true`, or it has a key or a limit.
     pub const fn is_on(&self) -> bool {
         match self {
             Self::Key(key) => key.is_some(),
@@ -136,11 +144,11 @@ pub struct TopicDetails {
     pub text: String,
     /// The name of the user who set it, if known.
     pub by: Option<String>,
-    /// When, in Unix milliseconds.
+    /// When the topic was set, in Unix milliseconds.
     pub at_ms: u64,
 }
 
-/// A list of `nick!user@host` patterns.
+/// One of a room's lists of masks. Each variant describes the users whom its masks match.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum MaskList {
     /// Users who can't join or post.

@@ -1,4 +1,6 @@
-//! Creating, renaming, deleting and finding rooms by name.
+//! Requests that create, rename, delete and find rooms by name.
+//!
+//! A renamed room keeps its ID. Its former names still lead to it, until another room takes them.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};
@@ -11,7 +13,7 @@ pub const NAMES_MAX: usize = 64;
 /// The reason given to a room's members when it is deleted.
 pub const DELETED_REASON: &str = "the room was deleted";
 
-/// Renames a room. Each old name finds it until another room takes that name.
+/// Renames a room. Each former name still leads to the room, until another room takes that name.
 #[request(23, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RenameRoom {
@@ -29,19 +31,18 @@ pub struct DeleteRoom {
     pub room: RoomId,
 }
 
-/// Creates a room, even if the name is an old name of another room.
+/// Creates a room. The name may be a former name of another room, but not a current one.
 #[request(26, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MakeRoom {
-    /// Its name.
+    /// The new room's name.
     pub name: String,
 }
 
-/// Looks up a room by name. Answered by a [`RoomList`](crate::wire::session::RoomList) with one
-/// entry.
+/// Looks up a room by name. The response is a [`RoomList`] with one entry.
 #[request(27, Reads, response = RoomList)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FindRoom {
-    /// The name, in any spelling.
+    /// A current or former name of the room. Differences such as case are ignored.
     pub name: String,
 }

@@ -1,4 +1,12 @@
-//! Paging: webhooks whose alerts notify a user group until someone acknowledges them.
+//! Requests and updates for paging, which notifies on-call users of a monitoring system's alerts.
+//!
+//! A *paging webhook* posts each alert as a message in a room. The alert is *open* until a user
+//! *acknowledges* it or the monitoring system resolves it. While it is open, it *pages* a user
+//! group, which means that it notifies the members. A group can have a *fallback*: another group
+//! that is also paged after a delay.
+//!
+//! A page reaches a user through a browser's push notification, a connected client, or *ntfy*, a
+//! service that sends notifications to phones. [`GetPaging`] reports who could be reached now.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
@@ -12,10 +20,10 @@ use crate::types::id::RoomId;
 use crate::types::secret::Secret;
 use crate::types::time::Key;
 
-/// The most alerts in one [`PostAlerts`].
+/// The maximum number of alerts in one [`PostAlerts`].
 pub const ALERTS_PER_REQUEST_MAX: usize = 64;
 
-/// Creates a webhook that pages a user group. It needs format 7 on every server.
+/// Creates a webhook that pages a user group. Every server must have data format 7.
 ///
 /// - Response: `CreatedWebhook` (41), then `Done`. A retry returns the same URLs.
 #[request(
@@ -27,43 +35,48 @@ pub const ALERTS_PER_REQUEST_MAX: usize = 64;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CreatePagingWebhook {
-    /// The webhook.
+    /// The webhook's room and name.
     pub webhook: CreateWebhook,
-    /// The group's name.
+    /// The name of the user group to page.
     pub group: String,
 }
 
-/// Precedes the `Done` of a `PostWebhook` without text, if the webhook pages.
+/// Says that a webhook is a paging webhook. It is sent before the `Done` of a `PostWebhook` without
+/// text, which only checks the webhook's secret.
 #[update(158)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct WebhookPages {}
 
-/// Posts or updates a paging webhook's alerts. The HTTP gateway sends it before the attach.
+/// Posts or updates a paging webhook's alerts. The HTTP gateway sends it without an `Attach`,
+/// because the secret authorizes it.
 ///
-/// - Response: `Done`. The next request waits until the linked servers have the alerts.
-// Alerts are deduplicated by their identity, not as changes.
+/// - Response: `Done`. The session's next request waits until the servers that are linked to this
+///   one have the alerts.
+// It is declared as `Reads` although it writes. An alert's message ID is derived from its report,
+// so a retry finds the message that is already there.
 #[request(238, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct PostAlerts {
-    /// The end of the webhook's URL.
+    /// The webhook's secret, which is the end of its URL.
     pub secret: Secret,
-    /// At most [`ALERTS_PER_REQUEST_MAX`] alerts.
+    /// What the monitoring system reports about each alert, for at most [`ALERTS_PER_REQUEST_MAX`]
+    /// alerts.
     pub reports: Vec<Report>,
 }
 
 /// Acknowledges all open alerts of a room.
 ///
 /// - Response: `Done`.
-// Repeating it changes nothing.
+// It is declared as `Reads` although it writes, because repeating it changes nothing.
 #[request(239, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct AcknowledgeAlerts {
     /// The room.
     pub room: RoomId,
-    /// The newest message that the user has seen. Later alerts stay open.
+    /// The position of the newest message that the user has seen. Later alerts stay open.
     pub upto: Key,
 }
 
@@ -74,9 +87,9 @@ pub struct AcknowledgeAlerts {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct SetFallback {
-    /// The group's name.
+    /// The name of the user group.
     pub group: String,
-    /// Its fallback.
+    /// The group's new fallback, or `None` to remove it.
     pub fallback: Option<Fallback>,
 }
 
@@ -88,14 +101,15 @@ pub struct SetFallback {
 #[non_exhaustive]
 pub struct GetPaging {}
 
-/// Revokes a paging webhook of any room, even one whose room is gone or whose keys were replaced.
+/// Revokes a paging webhook of any room. It also works if the room is gone, or if the cluster's
+/// keys were replaced after the webhook was created.
 ///
 /// - Response: `Done`.
 #[request(242, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct RevokePagingWebhook {
-    /// Its [`PagingWebhook::id`].
+    /// The webhook's [`PagingWebhook::id`].
     pub id: String,
 }
 
@@ -104,9 +118,9 @@ pub struct RevokePagingWebhook {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct PagingStatus {
-    /// The paging webhooks that the user manages or is paged by. An administrator gets all.
+    /// The paging webhooks that the user manages or is paged by. An administrator gets all of them.
     pub webhooks: Vec<PagingWebhook>,
-    /// The groups that have a fallback, each with it.
+    /// For each user group that has a fallback: the group's name, and the fallback.
     pub fallbacks: Vec<(String, Fallback)>,
     /// The user's own ntfy subscription.
     pub ntfy: NtfyStatus,
@@ -117,6 +131,7 @@ pub struct PagingStatus {
 #[cfg_attr(feature = "ts", derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct PagingWebhook {
+    // The ID that `RevokePagingWebhook` takes.
     /// What to revoke it by.
     pub id: String,
     /// Its name.
@@ -131,6 +146,7 @@ pub struct PagingWebhook {
     pub fallback: Option<Fallback>,
     /// The members of the group. Empty unless the user can read the room.
     pub members: Vec<OnCall>,
+    // The members of the fallback group. Like `members`, empty unless the user can read the room.
     /// The same for the fallback group.
     pub fallback_members: Vec<OnCall>,
     /// How many of its alerts are open.
@@ -175,7 +191,7 @@ pub enum Reach {
 }
 
 impl Reach {
-    /// Whether a page gets to them.
+    /// Whether a page would reach the user.
     pub const fn is_reachable(self) -> bool {
         matches!(self, Self::Ntfy | Self::Push | Self::Session)
     }

@@ -1,4 +1,11 @@
-//! Room settings: public or private, listed or hidden, and who can post.
+//! A room's three access settings, the request that changes them, and the update that reports them.
+//!
+//! - [`Door`] is the join policy, which makes the room public or private.
+//! - [`Listing`] says whether the room directory shows the room.
+//! - [`Writers`] says who can post.
+//!
+//! A user is *admitted* to a private room when a moderator invites them, which allows them to join.
+//! A room's *subscribers* are the sessions that watch its member list, with `WatchMembers`.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -19,34 +26,34 @@ pub struct SetRoom {
     pub writers: Option<Writers>,
 }
 
-/// A room's settings. Sent to its subscribers initially and on each change, and to a user who is
-/// admitted.
+/// A room's name and settings. This update is sent to the room's subscribers at the start and after
+/// each change, and to a user who has just been invited.
 #[update(9)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RoomDetails {
     /// The room.
     pub room: RoomId,
-    /// Its name.
+    /// The room's name.
     pub name: String,
-    /// Its settings.
+    /// The room's settings.
     pub rules: RoomRules,
-    /// The recipient's relationship to it.
+    /// Why the recipient gets this update.
     pub to_you: RoomRelation,
 }
 
-/// The relationship of an update's recipient to the room.
+/// How the recipient of a [`RoomDetails`] update is related to the room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum RoomRelation {
-    /// They have it open.
+    /// The recipient has the room open.
     Open,
-    /// They were just admitted and can join.
+    /// The recipient was just invited, and can join.
     Joinable {
-        /// The name of the user who admitted them.
+        /// The nickname of the user who invited them.
         by: String,
     },
 }
 
-/// Who can join a room.
+/// A room's join policy, which says who can join it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub enum Door {
     /// Anyone: a public room.
@@ -92,20 +99,19 @@ pub struct RoomRules {
 
 impl Default for RoomRules {
     fn default() -> Self {
-        let join_policy = Door::default();
-        let writers = Writers::default();
-        Self { door: join_policy, listing: Listing::Listed, writers }
+        Self { door: Door::default(), listing: Listing::Listed, writers: Writers::default() }
     }
 }
 
-/// A server's state of the rooms.
+/// Something that knows every room's settings. The core implements this trait for a server's
+/// replicated state, which this crate can't name.
 #[doc(hidden)]
 pub trait RoomRulesSource {
     fn room_rules(&self, room: RoomId) -> RoomRules;
 }
 
 impl RoomRules {
-    /// Reads a room's settings from a server's `Rooms`.
+    /// Reads a room's settings from `rooms`, which is a server's replicated state.
     pub fn of(rooms: &impl RoomRulesSource, room: RoomId) -> Self {
         rooms.room_rules(room)
     }

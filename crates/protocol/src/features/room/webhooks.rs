@@ -1,4 +1,9 @@
-//! Incoming webhooks: secret URLs that let another program post in one room.
+//! Requests that create, list and revoke incoming webhooks. A *webhook* is a secret URL that lets
+//! another program post in one room.
+//!
+//! The URL's path is [`PATH_PREFIX`] followed by the secret. Servers don't store the secret, so
+//! only the response to [`CreateWebhook`] has the URL. The requests that post a webhook's messages
+//! are in [`post`].
 
 pub mod post;
 
@@ -18,20 +23,21 @@ pub const DEFAULT_NAME: &str = "webhook";
 /// The maximum number of webhooks in a room, not counting revoked ones.
 pub const WEBHOOKS_PER_ROOM_MAX: usize = 50;
 
-/// Creates a webhook. Answered by [`CreatedWebhook`], then `Done`.
+/// Creates a webhook that posts in a room.
 ///
 /// - Response: `CreatedWebhook` (41), then `Done`. A retry returns the same URLs.
 #[request(64, Changes, response = CreatedWebhook, matches = Self::describes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CreateWebhook {
-    /// The room that it posts in.
+    /// The room that the webhook posts in.
     pub room: RoomId,
-    /// Its name, which follows the rules for nicknames. If empty, it is [`DEFAULT_NAME`].
+    /// The webhook's name, which must follow the rules for nicknames. If it is empty, the webhook
+    /// is called [`DEFAULT_NAME`].
     pub name: String,
 }
 
-/// Requests a room's webhooks. Answered by [`WebhookList`], then `Done`.
+/// Requests a room's webhooks.
 ///
 /// - Response: `WebhookList` (42), then `Done`.
 #[request(65, Reads, response = WebhookList, matches = |request, list| list.room == request.room)]
@@ -49,19 +55,19 @@ pub struct ListWebhooks {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct RevokeWebhook {
-    /// Its room.
+    /// The webhook's room.
     pub room: RoomId,
-    /// Its [`WebhookInfo::id`].
+    /// The webhook's [`WebhookInfo::id`].
     pub id: String,
 }
 
-/// A webhook. Servers don't store its URL, so that is not here.
+/// The description of a webhook. It has no URL, because servers don't store the secret.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct WebhookInfo {
-    /// What to revoke it by: 12 hexadecimal digits.
+    /// The ID that [`RevokeWebhook`] takes. It has 12 hexadecimal digits.
     pub id: String,
-    /// Its name, without [`NAME_SUFFIX`].
+    /// The webhook's name, without [`NAME_SUFFIX`].
     pub name: String,
     /// The nickname of the user who created it.
     pub creator: String,
@@ -71,34 +77,36 @@ pub struct WebhookInfo {
     pub is_paused: bool,
 }
 
-/// A new webhook. Its URLs can't be requested again.
+/// The response to creating a webhook. Its URLs can't be requested again.
 #[update(41)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct CreatedWebhook {
-    /// Its room.
+    /// The webhook's room.
     pub room: RoomId,
-    /// Its entry in the room's list.
+    /// The webhook's description, as [`WebhookList`] has it.
     pub info: WebhookInfo,
-    /// Its URL under the cluster's public name, or else one for each server.
+    /// The webhook's URLs. If the cluster has a public host name, there is one URL with that name.
+    /// Otherwise there is one for each server.
     pub urls: Vec<Secret>,
-    /// What to tell the user if each URL depends on a single server of several.
+    /// A warning for the user, if the cluster has several servers but each URL reaches only one of
+    /// them.
     pub warning: Option<String>,
 }
 
-/// A room's webhooks, oldest first.
+/// The response to [`ListWebhooks`]: a room's webhooks, oldest first.
 #[update(42)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct WebhookList {
     /// The room.
     pub room: RoomId,
-    /// Those that are not revoked.
+    /// The webhooks that are not revoked.
     pub webhooks: Vec<WebhookInfo>,
 }
 
 impl CreateWebhook {
-    /// Whether this is the webhook that it asks for.
+    /// Whether `created` has the room and the name that this request asks for.
     pub(crate) fn describes(&self, created: &CreatedWebhook) -> bool {
         created.room == self.room && created.info.name == self.name_or_default()
     }
@@ -109,6 +117,7 @@ impl CreateWebhook {
     }
 }
 
-/// What follows a webhook's name in its messages. No nickname ends this way, so not even a client
-/// or script that knows nothing of webhooks can mistake one for a user.
+/// The suffix after a webhook's name, where that appears as a message's author. No nickname ends
+/// this way, so even a client or script that knows nothing of webhooks can't mistake one for a
+/// user.
 pub const NAME_SUFFIX: &str = crate::types::summary::WEBHOOK_SUFFIX;

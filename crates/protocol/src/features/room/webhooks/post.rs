@@ -1,4 +1,10 @@
-//! The request that posts a webhook's message.
+//! The requests that post a webhook's message, as an ordinary or as an urgent one.
+//!
+//! A server's HTTP gateway sends them when a program posts to a webhook's URL. They need no
+//! `Attach`, because the webhook's secret authorizes them.
+//!
+//! They are declared as `Reads` although they write, because the server recognizes a retry by the
+//! message's ID: see [`RetryIds`].
 
 use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};
@@ -7,42 +13,46 @@ use crate::types::id::Mid;
 use crate::types::layout::Layout;
 use crate::types::secret::Secret;
 
-/// Posts a message as a webhook. It is sent before the attach, and answered by `Sent` once the
-/// message is replicated, or stored if that takes too long. A duplicate may be answered by `Done`.
+/// Posts a message as a webhook. It needs no `Attach`.
 ///
-/// - Response: `Sent`. An empty text only checks the secret, and gets `Done`. So may a duplicate.
-// Messages are deduplicated by their identity, not as changes.
+/// - Response: `Sent`, once the message is replicated, or only stored if that takes too long. An
+///   empty text only checks the secret, and gets `Done`. A duplicate may get `Done` too.
 #[request(67, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PostWebhook {
-    /// The end of the webhook's URL.
+    /// The webhook's secret, which is the end of its URL.
     pub secret: Secret,
-    /// The text. If it is empty, the secret is only checked, and the answer is `Done`.
+    /// The message's text. If it is empty, nothing is posted.
     pub text: String,
-    /// How to recognize a retry. Without this, each request posts a message.
+    /// The IDs by which the server recognizes a retry. With `None`, every request posts a message.
     pub retry: Option<RetryIds>,
-    /// Its blocks.
+    /// The message's layout, which the gateway makes from Slack's blocks. An older gateway leaves
+    /// this field out.
     #[doc(hidden)]
     #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Option::is_none")]
     pub layout: Option<Layout>,
 }
 
 impl PostWebhook {
-    /// Creates it without blocks.
+    /// Creates a request for a message without a layout.
     pub const fn new(secret: Secret, text: String, retry: Option<RetryIds>) -> Self {
         Self { secret, text, retry, layout: None }
     }
 }
 
-/// The message IDs that are derived from a sender's idempotency key. If the webhook has a message
-/// with any of them, nothing is posted.
+/// The IDs that a message may have, given the idempotency key that its sender repeats with every
+/// attempt. If the webhook already has a message with any of them, nothing is posted.
+///
+/// A message ID must contain a recent time. So each ID consists of a hash of the key and the start
+/// of a ten-minute period, and two attempts may fall in different periods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct RetryIds {
-    /// The ID for a new message.
+    /// The ID for the current period. A new message gets this ID.
     pub current: Mid,
-    /// The IDs that an earlier attempt may have had in the periods before and after this one.
+    /// The IDs for the previous and the next period. An earlier attempt can have the next period's
+    /// ID if it went to a server whose clock is ahead.
     pub adjacent: [Mid; 2],
 }
 
@@ -53,10 +63,10 @@ impl RetryIds {
     }
 }
 
-/// Like [`PostWebhook`], for a message that is [urgent](crate::types::message::Extras::is_urgent). Beyond the limit on
-/// urgent messages, it is posted as an ordinary one.
+/// Like [`PostWebhook`], for a message that is [urgent](crate::types::message::Extras::is_urgent).
+/// Beyond the limit on urgent messages, it is posted as an ordinary one.
 ///
-/// - Response: `Sent`. An empty text only checks the secret, and gets `Done`. So may a duplicate.
+/// - Response: As for `PostWebhook`.
 #[request(129, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
