@@ -1,4 +1,5 @@
-//! Features about messages: history, edits, reactions, replies, pins, search, typing, read markers and unread counts.
+//! The requests and updates about a conversation's messages: sending and reading them, edits,
+//! reactions, files, polls, pins, search, typing indicators, read markers and unread counts.
 
 pub mod activity;
 pub mod annotations;

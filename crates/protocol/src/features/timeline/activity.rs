@@ -1,4 +1,14 @@
-//! A user's Activity: the messages that mention them, and the threads that they follow.
+//! Requests and updates for a user's *Activity*, which is their list of the messages that mention
+//! them and the threads that they follow.
+//!
+//! Here, an *item* is one entry of that list: a message, or a whole thread. A thread is identified
+//! by its first message, which is called its *root*. An item stays unread until the user has seen
+//! it, whatever the conversation's read marker says. Clients report that with the requests in
+//! [`flags`](super::flags).
+//!
+//! - [`WatchActivity`] subscribes to the unread items, without their text.
+//! - [`ListActivity`] returns a page of items with their text.
+//! - [`GetThreads`] summarizes given threads.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
@@ -11,32 +21,34 @@ use crate::wire::session::Line;
 
 pub use crate::types::activity::{ActivityFilter, ActivityKind};
 
-/// The maximum number of items in a page, of threads in a request, and of unread or saved messages in a
-/// [`RoomActivity`].
+/// The limit for several lists: the items in a page, the threads in a [`GetThreads`], and the
+/// unread items and the saved messages in a [`RoomActivity`].
 pub const ITEMS_MAX: usize = 100;
-/// How many of those who replied in a thread are named.
+/// The maximum number of users that a [`ThreadSummary`] names.
 pub const REPLIERS_NAMED: usize = 5;
 
-/// Subscribes to the account's unread items for the rest of the session. [`ActivityUpdate`]s follow.
+/// Subscribes to the unread items of the user's Activity for the rest of the session.
 ///
-/// From then on, a room's [`mentions`](super::conversations::Conversation::mentions) count only highlight words, so
-/// send this before [`FollowAccount`](super::conversations::FollowAccount).
+/// From then on, a conversation's [`mentions`](super::conversations::Conversation::mentions) count
+/// only the messages with the user's highlight words, because Activity reports the others. So send
+/// this request before [`FollowAccount`](super::conversations::FollowAccount).
 ///
-/// - Response: `Done`, then an `ActivityUpdate` (69) whenever unread, saved or marked messages change, and an
-///   `Alert` (74) for each notification. Rooms then count only highlight words as mentions.
+/// - Response: `Done`. Then an `ActivityUpdate` (69) follows whenever the unread items, the saved
+///   messages or a "Mark as unread" change, and an `Alert` (74) for each notification.
 #[request(119, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct WatchActivity {}
 
-/// The conversations whose activity has changed.
+/// Reports the conversations in which the user's Activity has changed.
 #[update(69)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ActivityUpdate {
-    /// Whether this is the first update of a subscription, so that the client forgets what it had.
+    /// Whether this is the first update of a subscription. If so, the client discards the state
+    /// that it had before.
     pub is_first: bool,
-    /// Their whole state.
+    /// The whole new state of each of those conversations.
     pub rooms: Vec<RoomActivity>,
 }
 
@@ -50,7 +62,7 @@ pub struct RoomActivity {
     pub unread: Vec<UnreadItem>,
     /// The newest [`ITEMS_MAX`] saved messages.
     pub saved: Vec<MessageRef>,
-    /// The message from which the user has marked the conversation as unread.
+    /// The message from which the user has marked the conversation as unread, if they have.
     pub marked_unread: Option<MarkedUnread>,
 }
 
@@ -65,29 +77,29 @@ impl RoomActivity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct UnreadItem {
-    /// Why it is there.
+    /// Why the item is in the user's Activity.
     pub kind: ActivityKind,
     /// The message, or the thread's first message.
     pub message: MessageRef,
     /// The position of the message, or of the thread's newest reply.
     pub key: Key,
-    /// A thread's unread replies, up to 100.
+    /// For a thread, the number of unread replies, up to 100.
     pub new_replies: u8,
 }
 
-/// The result of "Mark as unread".
+/// The part of a conversation that a user has made unread again with "Mark as unread".
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct MarkedUnread {
     /// The first message that is unread again.
     pub message: MessageRef,
-    /// Its position.
+    /// That message's position in the timeline.
     pub key: Key,
-    /// The number of messages from there on, up to 100.
+    /// The number of messages from that one on, up to 100.
     pub count: u8,
 }
 
-/// Lists items with their text, newest first. Answered by [`ActivityPage`], and then `Done`.
+/// Requests a page of the user's Activity, with the text of each item, newest first.
 ///
 /// - Response: `ActivityPage` (70), then `Done`.
 #[request(120, Reads, response = ActivityPage, matches = |request, page| page.id == request.id)]
@@ -96,11 +108,11 @@ pub struct MarkedUnread {
 pub struct ListActivity {
     /// A number of the client's choice, which the page repeats.
     pub id: u64,
-    /// Which items.
+    /// Which items to list.
     pub filter: ActivityFilter,
-    /// Continues an earlier request: its [`ActivityPage::next`].
+    /// The [`ActivityPage::next`] of the previous page, or `None` for the first page.
     pub before: Option<Key>,
-    /// The number of items, up to [`ITEMS_MAX`].
+    /// The maximum number of items to return, up to [`ITEMS_MAX`].
     pub limit: u32,
 }
 
@@ -109,15 +121,16 @@ pub struct ListActivity {
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct ActivityPage {
-    /// The request's ID.
+    /// The request's [`ListActivity::id`].
     pub id: u64,
-    /// The items, newest first. There may be fewer than requested although more follow.
+    /// The items, newest first. A page may have fewer than were requested even if more follow.
     pub items: Vec<ActivityItem>,
-    /// Where to continue, if there may be older items.
+    /// The [`ListActivity::before`] for the next page, or `None` if there are no older items.
     pub next: Option<Key>,
-    /// Whether the server had everything that a majority of the servers has, and had indexed it.
+    /// Whether the server had received and indexed everything that a majority of the servers has.
+    /// If not, items may be missing.
     pub is_complete: bool,
-    /// The first messages of the threads among the items. Absent before 0.4.0.
+    /// The first messages of the threads among the items. Servers before 0.4.0 don't send them.
     #[serde(deserialize_with = "crate::types::trailing")]
     pub roots: Vec<Line>,
 }
@@ -126,28 +139,29 @@ pub struct ActivityPage {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ActivityItem {
-    /// Why it is there.
+    /// Why the item is in the user's Activity.
     pub kind: ActivityKind,
-    /// The message, or the thread's first message.
+    /// The message that identifies the item. For a thread, that is its first message.
     pub message: Identity,
-    /// The message, or the thread's newest reply by someone else, in its current state.
+    /// The message to show, in its current state. For a thread, that is its newest reply by another
+    /// user.
     pub line: Line,
-    /// The name of its room, or `None` in a direct conversation.
+    /// The name of the item's room, or `None` in a direct conversation.
     pub room_name: Option<String>,
-    /// Whether the user has yet to see it.
+    /// Whether the user has yet to see the item.
     pub is_unread: bool,
-    /// A thread's unread replies, up to 100.
+    /// For a thread, the number of unread replies, up to 100.
     pub new_replies: u8,
 }
 
 impl ActivityItem {
-    /// An item that is read.
+    /// Creates an item that the user has already read, without a room name.
     pub const fn new(kind: ActivityKind, message: Identity, line: Line) -> Self {
         Self { kind, message, line, room_name: None, is_unread: false, new_replies: 0 }
     }
 }
 
-/// Describes up to [`ITEMS_MAX`] threads. Answered by [`ThreadSummaries`], and then `Done`.
+/// Requests a summary of each of up to 100 threads in a conversation.
 ///
 /// - Response: `ThreadSummaries` (71), then `Done`.
 #[request(121, Reads, response = ThreadSummaries)]
@@ -156,7 +170,8 @@ impl ActivityItem {
 pub struct GetThreads {
     /// The conversation.
     pub room: RoomId,
-    /// The threads' first messages, which need not exist.
+    /// The first message of each thread, for at most [`ITEMS_MAX`] threads. A thread is also
+    /// summarized if that message is gone.
     pub roots: Vec<MessageRef>,
 }
 
@@ -165,36 +180,36 @@ pub struct GetThreads {
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ThreadSummaries {
-    /// One for each requested thread.
+    /// A summary for each requested thread.
     pub threads: Vec<ThreadSummary>,
 }
 
-/// Who replied in a thread and when, and the requester's state in it.
+/// Who replied in a thread and when, and whether the requester follows it and has read it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct ThreadSummary {
-    /// Its first message.
+    /// The thread's first message.
     pub root: Identity,
-    /// The number of replies, also if the first message is gone.
+    /// The number of replies. They are counted even if the first message is gone.
     pub replies: u32,
     /// The latest [`REPLIERS_NAMED`] users who replied, with their names at the time.
     pub repliers: Vec<(AccountId, String)>,
-    /// When the newest reply was sent, in Unix milliseconds, or 0.
+    /// When the newest reply was sent, in Unix milliseconds. It is 0 if there are no replies.
     pub last_reply_ms: u64,
-    /// Whether the requester follows it.
+    /// Whether the requester follows the thread.
     pub is_following: bool,
-    /// The first reply that they have not read, if they follow it.
+    /// The position of the first reply that the requester has not read. `None` if there is none, or
+    /// if they don't follow the thread.
     pub first_unread: Option<Key>,
 }
 
 impl ThreadSummary {
     /// The summary of a thread without replies.
     pub const fn empty(root: Identity) -> Self {
-        let repliers = Vec::new();
         Self {
             root,
             replies: 0,
-            repliers,
+            repliers: Vec::new(),
             last_reply_ms: 0,
             is_following: false,
             first_unread: None,

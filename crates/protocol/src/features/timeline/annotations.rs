@@ -1,4 +1,10 @@
-//! Editing, deleting and reacting to messages, in rooms and direct conversations.
+//! Requests that edit, delete and react to messages, in rooms and direct conversations. Each writes
+//! an annotation, which is an event that refers to the message.
+//!
+//! Clients learn of these changes through `MessageUpdate`s. If a client may have missed some, the
+//! server sends [`MessagesStale`] instead.
+//!
+//! In the responses, the *linked servers* are those that the client's server is connected to.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -9,10 +15,11 @@ use crate::types::message::EMOJI_PER_MESSAGE_MAX;
 
 /// The maximum number of reactions to one message.
 pub const REACTIONS_MAX: usize = 10_000;
-/// A user who has this many reactions on a message can only add to those of others.
+/// The number of reactions on one message at which a user can't add a new emoji to it. They can
+/// still react with an emoji that someone else has used there.
 pub const EMOJI_PER_USER_MAX: usize = EMOJI_PER_MESSAGE_MAX / 2;
 
-/// Replaces the text of one's own message. It mentions and notifies nobody.
+/// Replaces the text of one of the requester's messages. The new text notifies nobody.
 ///
 /// - Response: `Done`, once the linked servers have the change or after at most 0.6 s.
 #[request(45, Changes, follows_messages)]
@@ -25,7 +32,8 @@ pub struct EditMessage {
     pub text: String,
 }
 
-/// Deletes one's own message, or anyone's as a moderator. Succeeds if it is already deleted.
+/// Deletes one of the requester's messages, or anyone's as a moderator. It also succeeds if the
+/// message is already deleted.
 ///
 /// - Response: `Done`, once the linked servers have the change or after at most 0.6 s.
 #[request(46, Changes, follows_messages)]
@@ -36,7 +44,7 @@ pub struct DeleteMessage {
     pub message: Identity,
 }
 
-/// Adds or removes one's reaction to a message.
+/// Adds or removes the requester's reaction to a message.
 ///
 /// - Response: `Done`, once the linked servers have the change or after at most 0.6 s.
 #[request(47, Changes, follows_messages)]
@@ -45,9 +53,9 @@ pub struct DeleteMessage {
 pub struct React {
     /// The message.
     pub message: Identity,
-    /// The emoji, in its fully qualified form.
+    /// The emoji, in the form that Unicode calls fully qualified: with its variation selectors.
     pub emoji: String,
-    /// Whether to add it.
+    /// Whether to add the reaction, or to remove it.
     pub add: bool,
 }
 
@@ -62,10 +70,9 @@ pub struct ClearReaction {
     pub emoji: String,
 }
 
-/// Updates may have been missed, so the client should read the messages that it shows again.
-///
-/// Updates were missed. Read the messages that you show again. Also do that after leaving a server whose `Welcome`
-/// had `stale` entries.
+/// Says that the client may have missed edits, deletions or reactions, and should read the messages
+/// that it shows again. A client should also do that after leaving a server whose `Welcome` had
+/// `stale` entries.
 #[update(31)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -77,12 +84,12 @@ pub struct MessagesStale {
 }
 
 impl MessagesStale {
-    /// Updates of this conversation, or of any, were missed.
+    /// The update for when changes were missed in one conversation, or with `None` in any.
     pub const fn missed(room: Option<RoomId>) -> Self {
         Self { room, erased: None }
     }
 
-    /// An account was deleted with its messages.
+    /// The update for when an account was deleted together with its messages.
     pub const fn erased(account: AccountId) -> Self {
         Self { room: None, erased: Some(account) }
     }

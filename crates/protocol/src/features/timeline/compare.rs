@@ -1,7 +1,9 @@
-//! Tells a client which of its cached messages are out of date, without sending any.
+//! The request with which a client finds out which of its cached messages are out of date, without
+//! downloading them again.
 //!
-//! The client sends a digest of what it holds, like an HTTP entity tag. The server computes the same digest from its
-//! disk, so the comparison covers new and late messages, edits, reactions, deletions and expiry.
+//! The client divides its messages into ranges, and sends a [`digest`] of each, like an HTTP entity
+//! tag. The server computes the same digests from its disk, and says which differ. So the
+//! comparison covers new and late messages, edits, reactions, deletions and expiry.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -13,9 +15,10 @@ use crate::types::to_bytes;
 
 /// The first client protocol version with [`CompareMessages`].
 pub const COMPARE_SINCE: u16 = 7;
-/// The most ranges in one request.
+/// The maximum number of ranges in one request.
 pub const RANGES_MAX: usize = 25;
-/// The most timeline entries in a range, including joins and the like. A longer range counts as changed.
+/// The maximum number of timeline entries in a range, including joins and the like. A longer range
+/// is reported as changed.
 pub const RANGE_ENTRIES_MAX: u32 = 128;
 
 /// Some consecutive messages of a conversation, as a client holds them.
@@ -24,24 +27,25 @@ pub const RANGE_ENTRIES_MAX: u32 = 128;
 pub struct MessageRange {
     /// The conversation.
     pub room: RoomId,
-    /// The first position that it includes.
+    /// The first timeline position that the range includes.
     pub from: Key,
-    /// The position before which it ends. With `None`, it ends with the newest message.
+    /// The position before which the range ends. With `None`, it ends with the newest message.
     pub before: Option<Key>,
-    /// Whether it includes the replies that stay in their threads.
+    /// Whether the range includes the replies that are shown only in their threads.
     pub has_threads: bool,
-    /// The [`digest`] of its messages.
+    /// The [`digest`] of the client's copy of these messages.
     pub digest: u64,
 }
 
-/// Asks which ranges of cached messages differ from the server's. One that the user can't read counts as changed.
+/// Asks which ranges of cached messages differ from the server's. A range that the user can't read
+/// is reported as changed.
 ///
 /// - Response: `ChangedRanges` (159), then `Done`.
 #[request(245, Reads, response = ChangedRanges)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CompareMessages {
-    /// Up to [`RANGES_MAX`].
+    /// The ranges to compare, at most [`RANGES_MAX`].
     pub ranges: Vec<MessageRange>,
 }
 
@@ -54,14 +58,16 @@ pub struct ChangedRanges {
     pub is_changed: Vec<bool>,
 }
 
-/// The first eight bytes of the BLAKE3 hash of the encoded messages, oldest first, as a little-endian number. Other
-/// timeline entries are left out.
+/// Hashes the messages among some timeline entries, which must be given oldest first. The result is
+/// the first eight bytes of the BLAKE3 hash of the encoded messages, as a little-endian number.
 pub fn digest<'a>(lines: impl IntoIterator<Item = &'a Line>) -> u64 {
     let mut hasher = blake3::Hasher::new();
+    // Only a message has an identity. Other entries, such as joins, are left out.
     for message in lines.into_iter().filter(|line| line.identity().is_some()) {
         hasher.update(&to_bytes(message));
     }
-    let mut first = [0; 8];
-    hasher.finalize_xof().fill(&mut first);
-    u64::from_le_bytes(first)
+
+    let mut hash_prefix = [0; 8];
+    hasher.finalize_xof().fill(&mut hash_prefix);
+    u64::from_le_bytes(hash_prefix)
 }

@@ -1,4 +1,9 @@
-//! An account's rooms and direct conversations, with their unread counts.
+//! A user's conversation list: their rooms and direct conversations, each with its unread count and
+//! its last message.
+//!
+//! A client subscribes to the list with [`FollowAccount`]. The server sends the whole list, and
+//! later its changes, as [`ConversationsUpdate`]s. All devices of a user share one read position
+//! for each conversation, so they show the same counts.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -13,11 +18,11 @@ use crate::wire::session::RawUpdate;
 
 /// Unread counts saturate at this value, which means "this many or more".
 pub const UNREAD_COUNT_MAX: u8 = 100;
-/// The maximum length of a message preview, in bytes.
+/// The maximum length of [`LastMessage::text`], in bytes.
 pub const PREVIEW_BYTES_MAX: usize = 160;
 
-/// Subscribes to the account's conversations for the rest of the session. `Done` follows the
-/// initial state. A newcomer first joins the default rooms.
+/// Subscribes to the user's conversation list for the rest of the session. `Done` follows the
+/// initial list. A new account first joins the default rooms.
 #[request(3, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FollowAccount {}
@@ -26,46 +31,50 @@ pub struct FollowAccount {}
 #[update(1, custom_encoding)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct ConversationsUpdate {
-    /// Their current state.
+    /// The current state of each new or changed conversation.
     pub conversations: Vec<Conversation>,
     /// Conversations that the account has left.
     pub gone: Vec<RoomId>,
-    /// Read positions for conversations whose unread count may be incomplete.
+    /// The read position in each conversation that may have more unread messages than the server
+    /// has counted.
     pub read_upto: Vec<ReadUpto>,
-    /// Further conversations, whose state follows once their recent history is loaded from disk.
+    /// Further conversations of the account. A later update has their state, once the server has
+    /// loaded their recent history from disk.
     pub later: Vec<RoomId>,
 }
 
 impl FeatureUpdate for ConversationsUpdate {
+    /// Decodes the update in two parts, because older servers send only the first two fields.
     fn read(update: &RawUpdate) -> Option<Self> {
         if update.number != Self::NUMBER {
             return None;
         }
-        let known = postcard::take_from_bytes::<(Vec<Conversation>, Vec<RoomId>)>(&update.what);
-        let ((conversations, gone), more) = known.ok()?;
 
-        // An older server ends here.
-        let more = postcard::from_bytes::<(Vec<ReadUpto>, Vec<RoomId>)>(more);
-        let (read_upto, later) = more.unwrap_or_default();
+        let ((conversations, gone), remaining_bytes) =
+            postcard::take_from_bytes::<(Vec<Conversation>, Vec<RoomId>)>(&update.what).ok()?;
+
+        // If an older server sent the update, no bytes remain, and these two lists stay empty.
+        let newer_fields = postcard::from_bytes::<(Vec<ReadUpto>, Vec<RoomId>)>(remaining_bytes);
+        let (read_upto, later) = newer_fields.unwrap_or_default();
         Some(Self { conversations, gone, read_upto, later })
     }
 }
 
-/// An account's read position in a conversation. Unread messages start after the last entry
-/// covered.
+/// An account's read position in a conversation. The unread messages start after the last entry
+/// that it [covers](Self::covers).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ReadUpto {
     /// The conversation.
     pub room: RoomId,
-    /// Everything up to this key counts as read: it predates the join, or is far older than what
-    /// was read.
+    /// The position up to which every entry counts as read. Such an entry is from before the user
+    /// joined, or is far older than what they have read.
     pub since: Key,
-    /// The events that any device of the account has displayed.
+    /// A version vector of the events that any device of the account has displayed.
     pub seen: Vector,
 }
 
 impl ReadUpto {
-    /// Whether an entry has been read.
+    /// Whether the timeline entry at this position counts as read.
     pub fn covers(&self, key: Key) -> bool {
         key <= self.since || self.seen.covers(key.event())
     }
@@ -74,18 +83,19 @@ impl ReadUpto {
 /// A room that the account has joined, or a direct conversation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Conversation {
-    /// Its id.
+    /// The conversation's ID. A direct conversation has a `RoomId` too.
     pub room: RoomId,
-    /// The room or the other user.
+    /// Whether it is a room or a direct conversation, with the details of the room or of the other
+    /// user.
     pub with: ConversationKind,
-    /// Messages from others that no device has displayed, up to [`UNREAD_COUNT_MAX`].
+    /// The number of messages from others that no device has displayed, up to [`UNREAD_COUNT_MAX`].
     pub unread: u8,
-    /// How many of them mention the account.
+    /// How many of the unread messages mention the user.
     pub mentions: u8,
-    /// The first counted unread message. If there may be more, [`ConversationsUpdate::read_upto`]
-    /// gives their start.
+    /// The position of the oldest message that `unread` counts. If there may be older unread
+    /// messages, [`ConversationsUpdate::read_upto`] says where they start.
     pub first_unread: Option<Key>,
-    /// The last message.
+    /// The last message, if there is any.
     pub newest: Option<LastMessage>,
 }
 
@@ -94,16 +104,16 @@ pub struct Conversation {
 pub enum ConversationKind {
     /// A room.
     Room {
-        /// Its name.
+        /// The room's name.
         name: String,
-        /// Its join policy.
+        /// The room's join policy.
         door: Door,
-        /// The account's effective rank in it.
+        /// The user's effective rank in the room.
         rank: Rank,
-        /// Why the account cannot post there; empty if it can.
+        /// The reason why the user can't post in the room. It is empty if they can.
         silence: String,
     },
-    /// Direct messages.
+    /// A direct conversation with one other user.
     Person {
         /// The other user.
         account: AccountId,
@@ -121,8 +131,8 @@ pub struct LastMessage {
     pub account: AccountId,
     /// The sender's nickname at the time.
     pub nick: String,
-    /// Its beginning, up to [`PREVIEW_BYTES_MAX`].
+    /// The beginning of the message's text, up to [`PREVIEW_BYTES_MAX`] bytes.
     pub text: String,
-    /// When, in unix milliseconds.
+    /// When the message was sent, in Unix milliseconds.
     pub time_ms: u64,
 }

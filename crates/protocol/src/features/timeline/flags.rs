@@ -1,4 +1,11 @@
-//! What a user has seen, follows, saved or marked as unread.
+//! The requests with which a user records what they have seen, followed, saved or marked as unread.
+//! Each such record is a private *flag*.
+//!
+//! Two things track what a user has read. A conversation's *read marker* determines its unread
+//! count. The user's [Activity](super::activity) lists their mentions and the threads that they
+//! follow, and each *item* of that list stays unread until a flag says that it was seen.
+//!
+//! The requests are declared as `Reads` although they write, because they are harmless to repeat.
 
 use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};
@@ -10,10 +17,12 @@ use crate::types::time::Key;
 /// The maximum number of changes in one request.
 pub const CHANGES_MAX: usize = 100;
 
-/// Changes flags in one conversation. It succeeds for messages that are gone.
+/// Changes the user's flags on messages in one conversation. It also succeeds for messages that are
+/// gone.
 ///
 /// - Response: `Done`.
-// Flags merge by the request's ID, so a retry changes nothing and needs no deduplication.
+// Of two conflicting flags, the one whose request has the greater `mid` wins. A retry has the same
+// `mid` as the first attempt, so it can't undo a later change.
 #[request(122, Reads, follows_messages)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -28,22 +37,25 @@ pub struct SetFlags {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum FlagChange {
-    /// The user has seen or dismissed this message: an unread item, or a reply that is also in the room.
+    /// The user has seen or dismissed this message. It is an unread item of their Activity, or a
+    /// thread's reply that is also shown in the room.
     Seen(MessageRef),
-    /// The user has read the thread of this message, as far as the server has it, up to this position. Mentions in it
-    /// stay unread until they are [seen](Self::Seen).
+    /// The user has read the thread of this message up to this position. That covers only the
+    /// replies that the server has now. Mentions among them stay unread until they are
+    /// [seen](Self::Seen).
     ThreadRead(MessageRef, Key),
-    /// Follows or unfollows the thread of this message.
+    /// Follows the thread of this message (`true`), or unfollows it (`false`).
     Follow(MessageRef, bool),
-    /// Saves a message for later, or removes it from the saved ones.
+    /// Saves this message for later (`true`), or removes it from the saved ones (`false`).
     Save(MessageRef, bool),
     /// Marks the conversation as unread from this message on.
     MarkUnread(MessageRef),
-    /// Undoes that, because the user has read the conversation again.
+    /// Undoes [`Self::MarkUnread`], because the user has read the conversation again.
     ClearUnread,
 }
 
-/// Marks everything that the server has now as read.
+/// Marks the user's Activity, one conversation or everything as read. It covers the messages that
+/// the server has now.
 ///
 /// - Response: `Done`.
 #[request(123, Reads)]
@@ -52,20 +64,21 @@ pub enum FlagChange {
 pub enum MarkAllRead {
     /// All items in Activity. Rooms keep their unread messages.
     Activity,
-    /// One conversation, with its items and threads.
+    /// One conversation, with its Activity items and threads.
     Conversation(RoomId),
-    /// All conversations, with their items and threads.
+    /// All conversations, with their Activity items and threads.
     Everything,
 }
 
-/// Advances read markers like [`Mark`](crate::features::Mark), but leaves Activity alone. It is for clients that
-/// report each item with [`FlagChange::Seen`].
+/// Advances read markers like [`Mark`](crate::features::Mark), but does not mark Activity items as
+/// seen. It is for clients that report each item with [`FlagChange::Seen`].
 ///
 /// - Response: `Done`.
 #[request(124, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct MarkPosition {
-    /// The rooms and keys of entries that were displayed, up to [`MARKS_MAX`](crate::wire::session::MARKS_MAX).
+    /// The conversation and position of each timeline entry that was displayed, for at most
+    /// [`MARKS_MAX`](crate::wire::session::MARKS_MAX) entries.
     pub shown: Vec<(RoomId, Key)>,
 }

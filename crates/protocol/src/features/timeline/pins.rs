@@ -1,4 +1,7 @@
-//! Pinned messages, which a room's moderators keep visible to everyone.
+//! Requests and updates for pinned messages, which a room's moderators keep visible to everyone.
+//!
+//! The room's *subscribers*, which are the sessions that watch its member list, are told how many
+//! messages are pinned and which ones. [`ListPins`] returns the messages themselves.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -7,8 +10,7 @@ use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::message::MessageRef;
 use crate::wire::session::Page;
 
-/// The maximum number of messages pinned in a room at once. All of them fit in the one page that
-/// users see on arrival.
+/// The maximum number of messages that are pinned in a room at once. All of them fit in one page.
 pub const PINS_MAX: usize = 25;
 
 /// Pins or unpins a message.
@@ -21,7 +23,7 @@ pub struct Pin {
     pub author: AccountId,
     /// The message's ID.
     pub line: Mid,
-    /// Whether to pin or unpin it.
+    /// Whether to pin the message (`Up`) or to unpin it (`Down`).
     pub place: Place,
 }
 
@@ -34,7 +36,7 @@ pub enum Place {
     Down,
 }
 
-/// Requests a room's pinned messages. Answered by a page.
+/// Requests a room's pinned messages. The response is a `Page`.
 #[request(2, Reads, response = Page)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListPins {
@@ -42,7 +44,8 @@ pub struct ListPins {
     pub room: RoomId,
 }
 
-/// A room's pin count. Sent to its subscribers initially and on each change.
+/// The number of a room's pinned messages. This update is sent to the room's subscribers at the
+/// start and after each change.
 #[update(5)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PinCount {
@@ -52,13 +55,14 @@ pub struct PinCount {
     pub lines: u16,
 }
 
-/// Which of a room's messages are pinned. It accompanies [`PinCount`] once the room has had a pin.
+/// Says which of a room's messages are pinned. If the room ever had a pin, this update is sent with
+/// each [`PinCount`].
 #[update(98)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct PinnedMessages {
     /// The room.
     pub room: RoomId,
-    /// The messages.
+    /// The pinned messages.
     pub messages: Vec<MessageRef>,
 }

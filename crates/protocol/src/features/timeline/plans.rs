@@ -1,7 +1,12 @@
-//! The requests and updates for a user's *plans*: their scheduled messages and their reminders.
-//! Nobody else can see a user's plans.
+//! The requests and updates for a user's *plans*, which are their scheduled messages and their
+//! reminders. Nobody else can see a user's plans.
 //!
-//! A message's *mark* says whether a text in the form of a poll, for example, is meant as one.
+//! A scheduled message has its final ID from the start, and the time in that ID is when the message
+//! is due. It is sent by the servers of the *site* (location) at which it was scheduled. A
+//! cancellation is therefore only *confirmed* once all of those servers have it on disk.
+//!
+//! A message's *mark* says what kind of message its author means it to be. For example, it says
+//! whether a text in the form of a poll is meant as one.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -18,17 +23,20 @@ use crate::wire::session::{Line, Target};
 
 /// The first version of the client protocol with plans, polls, previews and user groups.
 pub const PLANS_SINCE: u16 = 6;
-/// The most scheduled messages of a user, and the most reminders.
+/// The maximum number of a user's scheduled messages. The same limit applies separately to their
+/// reminders.
 pub const PLANS_MAX: usize = 100;
-/// The most bytes of text in a user's scheduled messages together.
+/// The maximum total length of the texts of a user's scheduled messages, in bytes.
 pub const SCHEDULED_BYTES_MAX: usize = 128 * 1024;
-/// How far ahead a plan can be.
+/// How many days ahead a plan can be due.
 pub const AHEAD_MAX_DAYS: u64 = 366;
 
-/// The pauses after which a client repeats an unconfirmed cancellation, because servers report their disks a little later.
+/// How long a client waits before each attempt of [`CancelScheduled`], until the cancellation is
+/// confirmed. Servers need a moment to report to each other what they have on disk.
 pub const CONFIRMATION_PAUSES_MS: [u64; 4] = [0, 50, 250, 700];
 
-/// Has the servers send a message later. To change it, cancel it and schedule another.
+/// Schedules a message, which the servers send at the given time. To change the message, cancel it
+/// and schedule another.
 ///
 /// - Response: `MessageScheduled` (127), then `Done`.
 #[request(
@@ -42,17 +50,18 @@ pub const CONFIRMATION_PAUSES_MS: [u64; 4] = [0, 50, 250, 700];
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ScheduleMessage {
-    /// A user, or a room that exists.
+    /// The user to send to, or a room that already exists.
     pub to: Target,
     /// The text.
     pub text: String,
-    /// When, in Unix milliseconds.
+    /// When to send the message, in Unix milliseconds.
     pub at_ms: u64,
-    /// What it replies to.
+    /// The message that this one replies to, if any.
     pub reply: Option<Reply>,
-    /// Whether that reply stays in its thread.
+    /// Whether the message is a reply that is shown only in its thread.
     pub is_thread_only: bool,
-    /// Its mark. Servers before minor version 7 refuse a request that has one.
+    /// The extensions that hold the message's mark, if it has one. Servers before minor version 7
+    /// of the protocol refuse a request with a mark.
     #[doc(hidden)]
     #[serde(
         deserialize_with = "crate::types::trailing",
@@ -62,7 +71,7 @@ pub struct ScheduleMessage {
 }
 
 impl ScheduleMessage {
-    /// Creates it without a mark.
+    /// Creates a request for a message without a mark.
     pub const fn new(
         to: Target,
         text: String,
@@ -76,7 +85,9 @@ impl ScheduleMessage {
     /// Marks the message as ordinary text, even if the text has the form of a poll.
     #[must_use]
     pub fn marked_as_text(self) -> Self {
-        Self { extensions: Extensions::marking(Kind::Text.mark_for(&self.text)), ..self }
+        // The mark is `None` if the text can't be mistaken for another kind of message.
+        let mark = Kind::Text.mark_for(&self.text);
+        Self { extensions: Extensions::marking(mark), ..self }
     }
 }
 
@@ -85,23 +96,26 @@ impl ScheduleMessage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct MessageScheduled {
-    /// The message that it will be. Its ID holds its time.
+    /// The identity that the message will have. The time in its ID is when it is due.
     pub message: Identity,
 }
 
-/// Precedes [`MessageScheduled`] and [`Plans`] if the user's access has an end. The times are in Unix milliseconds.
+/// Says when the user's access ends, so that a client can warn of messages that are due later. If
+/// the access has an end, this update is sent before [`MessageScheduled`] and [`Plans`]. Its times
+/// are in Unix milliseconds.
 #[update(146)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct AccessEnd {
-    /// When they have to log in at the sign-on provider again.
+    /// When the user has to log in at their single sign-on provider again, if ever.
     pub sign_on_ms: Option<u64>,
-    /// An external member's end date.
+    /// When the user's membership ends, if they are an external member with an end date.
     pub membership_ms: Option<u64>,
 }
 
 impl AccessEnd {
-    /// What the author has to do for a message to be sent at this time, if anything.
+    /// A warning for the author of a message that is due at `at_ms`. Returns `None` if their access
+    /// lasts beyond that time.
     pub fn warning(&self, at_ms: u64) -> Option<Text> {
         if self.membership_ms.is_some_and(|end_ms| end_ms <= at_ms) {
             Some(text!(
@@ -119,8 +133,9 @@ impl AccessEnd {
     }
 }
 
-/// Cancels a scheduled message or discards one that failed, and deletes any copy that is sent meanwhile. Repeat it to
-/// learn whether it has been confirmed since.
+/// Cancels a scheduled message, or discards one that could not be sent. A copy that is sent in the
+/// meantime is deleted. If the response says that the cancellation is not confirmed yet, repeat the
+/// request to check again.
 ///
 /// - Response: `Cancellation` (128), then `Done`.
 #[request(196, Changes, response = Cancellation)]
@@ -129,7 +144,7 @@ impl AccessEnd {
 pub struct CancelScheduled {
     /// The message.
     pub message: Identity,
-    /// Its [`ScheduledMessage::site`].
+    /// The site whose servers send the message, as given in [`ScheduledMessage::site`].
     pub site: Option<ServerName>,
 }
 
@@ -138,11 +153,12 @@ pub struct CancelScheduled {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct Cancellation {
-    /// Whether every server that could send the message has it. If not, the message may still go out.
+    /// Whether every server that could send the message has the cancellation. If not, the message
+    /// may still be sent.
     pub is_confirmed: bool,
 }
 
-/// Sets, moves or ends the reminder of a message.
+/// Sets, reschedules or removes the user's reminder about a message.
 ///
 /// - Response: `Done`.
 #[request(197, Changes, follows_messages)]
@@ -151,11 +167,11 @@ pub struct Cancellation {
 pub struct SetReminder {
     /// The message.
     pub message: Identity,
-    /// When, in Unix milliseconds. `None` ends it.
+    /// When to remind the user, in Unix milliseconds. `None` removes the reminder.
     pub at_ms: Option<u64>,
 }
 
-/// Lists the requester's plans.
+/// Lists the requester's scheduled messages and reminders.
 ///
 /// - Response: `Plans` (129), then `Done`.
 #[request(198, Reads, response = Plans, also = AccessEnd)]
@@ -163,44 +179,46 @@ pub struct SetReminder {
 #[non_exhaustive]
 pub struct ListPlans {}
 
-/// A user's plans, earliest first.
+/// The response to [`ListPlans`]: a user's scheduled messages and reminders, earliest first.
 #[update(129)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Plans {
-    /// The messages that wait or have failed.
+    /// The messages that are waiting to be sent, or could not be sent.
     pub scheduled: Vec<Scheduled>,
     /// The reminders, including those that are due.
     pub reminders: Vec<Reminder>,
 }
 
-/// A scheduled message in a list.
+/// A scheduled message, as [`Plans`] lists it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct Scheduled {
-    /// The message that it will be. Its ID holds its time.
+    /// The identity that the message will have. The time in its ID is when it is due.
     pub message: Identity,
-    /// Its room's name, or its recipient's. It is empty if the user can no longer see the room.
+    /// The name of the room or user that the message goes to. It is empty if the author can no
+    /// longer see the room.
     pub name: String,
-    /// What it says.
+    /// The message's text, and its other details.
     pub content: ScheduledMessage,
-    /// Why it will not be sent.
+    /// Why the message will not be sent, or `None` if it is still waiting.
     pub failure: Option<NotSent>,
 }
 
-/// A reminder in a list.
+/// A reminder, as [`Plans`] lists it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct Reminder {
     /// When it is due, in Unix milliseconds.
     pub at_ms: u64,
-    /// The message in its current state.
+    /// The message that the reminder is about, in its current state.
     pub line: Line,
-    /// The name of its room, or `None` in a direct conversation.
+    /// The name of the message's room, or `None` in a direct conversation.
     pub room_name: Option<String>,
 }
 
-/// Tells the sessions that watch their Activity to list their plans again.
+/// Says that the user's scheduled messages or reminders have changed, so the client should list
+/// them again. It is sent to the sessions that have sent `WatchActivity`.
 #[update(130)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]

@@ -1,4 +1,8 @@
-//! Voting. A [`Poll`] is sent as an ordinary message.
+//! Requests for voting in a poll, closing it, and listing who voted.
+//!
+//! No request creates a poll: a [`Poll`] is sent as an ordinary message, and these requests name
+//! that message. In the responses, the *linked servers* are those that the client's server is
+//! connected to.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -7,10 +11,10 @@ use crate::types::event::Identity;
 use crate::types::message::Reaction;
 pub use crate::types::poll::{OPTIONS_MAX, Poll};
 
-/// The most users that [`Voters`] names for each option.
+/// The maximum number of users that [`Voters`] names for each option.
 pub const VOTERS_NAMED: usize = 300;
 
-/// Replaces one's vote.
+/// Votes in a poll. This replaces any earlier vote of the requester.
 ///
 /// - Response: `Done`, once the linked servers have the change or after at most 0.6 s.
 #[request(199, Changes, follows_messages)]
@@ -19,11 +23,12 @@ pub const VOTERS_NAMED: usize = 300;
 pub struct Vote {
     /// The poll.
     pub message: Identity,
-    /// A bit for each option, the lowest for the first. 0 withdraws the vote.
+    /// The chosen options as a bit set, in which the lowest bit is the first option. For example,
+    /// `0b101` chooses the first and the third. 0 withdraws the vote.
     pub choices: u16,
 }
 
-/// Closes one's own poll, or anyone's as a moderator.
+/// Closes one of the requester's polls, or anyone's as a moderator.
 ///
 /// - Response: `Done`, once the linked servers have the change or after at most 0.6 s.
 #[request(200, Changes, follows_messages)]
@@ -34,7 +39,8 @@ pub struct ClosePoll {
     pub message: Identity,
 }
 
-/// Lists who chose each option. A message itself names only the first ten.
+/// Lists who chose each option of a poll. The poll's message itself names only the first ten voters
+/// of each.
 ///
 /// - Response: `Voters` (131), then `Done`.
 #[request(201, Reads, response = Voters)]
@@ -52,6 +58,7 @@ pub struct ListVoters {
 pub struct Voters {
     /// The poll.
     pub message: Identity,
-    /// As in [`Notes::votes`](crate::types::note::Notes::votes).
+    /// The users who chose each option, in the order of the options. The list ends with the last
+    /// option that anyone chose. Votes are stored as reactions, so each entry is a [`Reaction`].
     pub votes: Vec<Reaction>,
 }

@@ -1,4 +1,5 @@
-//! Reads particular messages of a conversation: quotes, threads, links and what follows them.
+//! The request that reads a [`Selection`] of a conversation's messages, such as the messages that
+//! others quote, the replies in a thread, or the messages that follow a linked one.
 
 use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};
@@ -12,15 +13,15 @@ pub use crate::types::selection::Selection;
 /// The maximum number of messages in [`Selection::These`].
 pub const SELECTED_MAX: usize = 100;
 
-/// Requests messages of a room or a direct conversation. Answered by a page.
+/// Requests selected messages of a room or a direct conversation.
 ///
-/// - Response: `Page`, after update 30 for each deleted message that was requested.
+/// - Response: A `MessageUpdate` (30) for each requested message that was deleted, then a `Page`.
 #[request(49, Reads, response = Page, also = MessageUpdate)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ReadMessages {
     /// The conversation.
     pub room: RoomId,
-    /// Which of its messages.
+    /// Which of the conversation's messages to read.
     pub selection: Selection,
 }

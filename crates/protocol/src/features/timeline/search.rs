@@ -1,4 +1,5 @@
-//! Searches the messages that the requester may read.
+//! The request that searches the messages that the requester may read, and its response. Each
+//! message that is found is a *hit*. Hits come newest first, a page at a time.
 
 use std::ops::Range;
 
@@ -13,28 +14,29 @@ pub const QUERY_BYTES_MAX: usize = 512;
 /// The maximum number of hits in one response.
 pub const HITS_MAX: u32 = 50;
 
-/// Finds messages, newest first. Answered by [`SearchResults`], and then `Done`.
+/// Finds the messages that match a query and all given filters, newest first.
 ///
-/// - Response: Update 33, then `Done`.
+/// - Response: `SearchResults` (33), then `Done`.
 #[request(51, Reads, response = SearchResults, matches = |search, results| results.id == search.id)]
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Search {
     /// A number of the client's choice, which the results repeat.
     pub id: u64,
-    /// Words and "quoted phrases", all of which must occur. It may be empty if there is a filter.
+    /// Words and "quoted phrases", all of which must occur in a message. The query may be empty if
+    /// one of the filters below is set.
     pub query: String,
-    /// Only in this room or direct conversation.
+    /// Finds only messages in this room or direct conversation.
     pub within: Option<Target>,
-    /// Only by the user with this name.
+    /// Finds only messages by the user with this name.
     pub from: Option<String>,
-    /// Only messages from this Unix millisecond on.
+    /// Finds only messages from this time on, in Unix milliseconds.
     pub since_ms: Option<u64>,
-    /// Only messages before this Unix millisecond.
+    /// Finds only messages before this time, in Unix milliseconds.
     pub until_ms: Option<u64>,
-    /// Continues an earlier search: its [`SearchResults::next`].
+    /// The [`SearchResults::next`] of the previous page, or `None` for the first page.
     pub before: Option<Key>,
-    /// The number of hits, up to [`HITS_MAX`].
+    /// The maximum number of hits to return, up to [`HITS_MAX`].
     pub limit: u32,
 }
 
@@ -51,31 +53,33 @@ impl Search {
 pub struct SearchHit {
     /// The message, in its current state.
     pub line: Line,
-    /// The name of its room, or `None` for a direct message.
+    /// The name of the message's room, or `None` for a direct message.
     pub room_name: Option<String>,
-    /// The byte ranges of its text that match, in order.
+    /// The byte ranges of the message's text that match, in order.
     pub matches: Vec<Range<usize>>,
 }
 
 impl SearchHit {
     /// Creates a hit.
-    pub const fn new(entry: Line, room_name: Option<String>, matches: Vec<Range<usize>>) -> Self {
-        Self { line: entry, room_name, matches }
+    pub const fn new(line: Line, room_name: Option<String>, matches: Vec<Range<usize>>) -> Self {
+        Self { line, room_name, matches }
     }
 }
 
-/// The response to a [`Search`]. It has no total or scores, which would reveal other rooms' words.
+/// The response to a [`Search`]. It has no total and no relevance scores, because those would
+/// reveal which words occur in rooms that the requester can't read.
 #[update(33)]
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct SearchResults {
-    /// The search's ID.
+    /// The request's [`Search::id`].
     pub id: u64,
     /// The hits, newest first.
     pub hits: Vec<SearchHit>,
-    /// Where to continue, if there may be older hits.
+    /// The [`Search::before`] for the next page, or `None` if there are no older hits.
     pub next: Option<Key>,
-    /// Whether all history was searched. It is not if the server lacks messages that other servers
-    /// have, or stopped early at `next`, as it does while it builds its index.
+    /// Whether all history was searched. This is `false` if the server lacks messages that other
+    /// servers have. It is also `false` if the server stopped early, at `next`, as it does while it
+    /// builds its index.
     pub is_complete: bool,
 }

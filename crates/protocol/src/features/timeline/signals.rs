@@ -1,4 +1,5 @@
-//! Signals: what the clients of gateways send each other besides messages.
+//! The request and the update for *signals*, which are what IRC clients send each other besides
+//! messages. Servers relay a signal between gateway sessions, and never store it.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -10,32 +11,34 @@ use crate::wire::session::Target;
 /// The content of a signal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Signal {
-    /// Tags without a message.
+    /// IRC message tags that are sent without a text.
     Tags(String),
-    /// A request to an IRC client, such as for its version, or the reply to one.
+    /// A client-to-client (CTCP) request, such as for the other client's version, or the reply to
+    /// one.
     Ctcp {
         /// Whether it is a reply.
         is_reply: bool,
         /// The command and its parameters.
         text: String,
     },
-    /// Why the sender is about to delete a message.
+    /// A message that the sender is about to delete, and their reason.
     DeletionReason(MessageRef, String),
 }
 
-/// Sends a signal from a gateway session. Answered by done.
+/// Sends a signal, such as IRC tags without a message. Only a gateway session can send one.
 ///
 /// - Response: `SignalReceived` (58) to the conversation's gateway sessions, then `Done`.
 #[request(94, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SendSignal {
-    /// The recipient.
+    /// The room or user to send to.
     pub to: Target,
     /// The signal.
     pub signal: Signal,
 }
 
-/// Sent to the gateway sessions that receive a conversation's messages, including the sender's.
+/// Delivers a signal. It is sent to the gateway sessions that receive the conversation's messages,
+/// including the sender's.
 #[update(58)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignalReceived {
@@ -43,11 +46,11 @@ pub struct SignalReceived {
     pub room: RoomId,
     /// The sender.
     pub from: AccountId,
-    /// Their name.
+    /// The sender's nickname.
     pub nick: String,
-    /// The recipient, in a direct conversation.
+    /// The recipient in a direct conversation, or `None` in a room.
     pub to: Option<AccountId>,
-    /// The ID of the request that sent it.
+    /// The `mid` of the request that sent the signal.
     pub mid: Mid,
     /// When it was sent, in Unix milliseconds.
     pub time_ms: u64,

@@ -1,4 +1,8 @@
-//! Typing indicators.
+//! The request and the update for typing indicators. Servers relay them and store nothing.
+//!
+//! No request says that a user has stopped typing. A client repeats [`StartTyping`] while its user
+//! types, and the other clients hide the indicator when [`TYPING_LASTS`] has passed since the last
+//! one. An app's indicator can have a *status*, which is a text that says what the app is doing.
 
 use std::time::Duration;
 
@@ -7,9 +11,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::id::{AccountId, RoomId};
 
-/// How long an indicator is shown.
+/// How long a client shows an indicator that has no status.
 pub const TYPING_LASTS: Duration = Duration::from_secs(5);
-/// How long the status of an app is shown.
+/// How long a client shows an indicator with an app's status.
 pub const STATUS_LASTS: Duration = Duration::from_mins(2);
 /// How often a client repeats [`StartTyping`] while its user types.
 pub const TYPING_REPEAT: Duration = Duration::from_secs(3);
@@ -25,26 +29,26 @@ pub struct StartTyping {
     pub room: RoomId,
 }
 
-/// Another user is typing. Sent to the sessions that receive the conversation's messages.
-///
-/// Show that the user is typing, for 5 seconds.
+/// Says that another user is typing, which a client shows for 5 seconds. It is sent to the sessions
+/// that receive the conversation's messages.
 #[update(32)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Typing {
     /// The conversation.
     pub room: RoomId,
-    /// The user.
+    /// The user who is typing.
     pub account: AccountId,
-    /// Their name.
+    /// That user's nickname.
     pub nick: String,
-    /// What an app is doing. It is shown for two minutes instead, and an empty one ends the indicator.
+    /// What an app is doing, which is shown for [`STATUS_LASTS`]. An empty status ends the
+    /// indicator. `None` is an ordinary typing indicator, and is left out of the encoding.
     #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Option::is_none")]
     pub status: Option<String>,
 }
 
 impl Typing {
-    /// Creates it without a status.
+    /// Creates an indicator without a status.
     pub const fn new(room: RoomId, account: AccountId, nick: String) -> Self {
         Self { room, account, nick, status: None }
     }

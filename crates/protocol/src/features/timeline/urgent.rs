@@ -1,4 +1,11 @@
-//! Sending a message that is urgent or stays in its thread, and asking which sites lack a message.
+//! Two requests that urgent messages need. An *urgent* message notifies its recipients until they
+//! acknowledge it.
+//!
+//! [`SendMessage`] is the most general way to send a message. The message can be urgent, have a
+//! file, or be a reply that is shown only in its thread.
+//!
+//! [`GetMissingSites`] tells a sender where their message has not arrived yet. A *site* is a group
+//! of servers at one location, and it has a message as soon as one of those servers does.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
@@ -11,30 +18,33 @@ use crate::types::message::{Extras, Reply};
 use crate::types::time::Key;
 use crate::wire::session::{Level, RawRequest, Request, Send, Target};
 
-/// Sends a message with any extras. It is ordered, retried and acknowledged like [`Send`], and the request's ID for the
-/// change is the message's ID.
+/// Sends a message that can be a reply, have a file or be urgent. It is ordered, retried and
+/// acknowledged like [`Send`]. The request's `mid` becomes the message's ID.
 ///
 /// - Response: `Sent`.
-// Messages are deduplicated by their identity, not as changes.
+// It is declared as `Reads` although it writes, because a retry is recognized by the message's ID.
 #[request(125, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct SendMessage {
-    /// The recipient.
+    /// The room or user to send to.
     pub to: Target,
     /// The text.
     pub text: String,
-    /// The durability level required before the acknowledgement.
+    /// The durability level that the message must reach before the acknowledgement.
     pub level: Level,
-    /// What it replies to.
+    /// The message that this one replies to, if any.
     pub reply: Option<Reply>,
-    /// Its file, as in [`SendFile`](crate::features::timeline::files::SendFile).
+    /// The message's file, as in [`SendFile`](super::files::SendFile).
     pub file: Option<Box<Attachment>>,
-    /// See [`Extras::is_thread_only`].
+    /// Whether the message is a reply that is shown only in its thread.
     pub is_thread_only: bool,
-    /// See [`Extras::is_urgent`].
+    /// Whether the message notifies the users whom it mentions, or its direct recipient, until they
+    /// acknowledge it.
     pub is_urgent: bool,
-    /// Its mark. Servers before minor version 7 refuse a request that has one.
+    /// The extensions that hold the message's *mark*, if it has one. A mark says, for example,
+    /// whether a text in the form of a poll is meant as one. Servers before minor version 7 of the
+    /// protocol refuse a request with a mark.
     #[doc(hidden)]
     #[serde(
         deserialize_with = "crate::types::trailing",
@@ -44,7 +54,8 @@ pub struct SendMessage {
 }
 
 impl SendMessage {
-    /// The request that sends this message.
+    /// Turns `send`, the request for an ordinary message, into an encoded `SendMessage` with the
+    /// same IDs and these extras.
     pub fn request(send: Send, extras: Extras) -> Request {
         let Send { request, to, mid, text, level } = send;
         let extensions = Extensions::marking(extras.mark_for(&text));
@@ -55,7 +66,7 @@ impl SendMessage {
     }
 }
 
-/// Asks which sites don't have a message yet. Answered by [`MissingSites`], and then `Done`.
+/// Asks which sites don't have a message yet.
 ///
 /// - Response: `MissingSites` (72), then `Done`.
 #[request(126, Reads, response = MissingSites)]
@@ -64,17 +75,17 @@ impl SendMessage {
 pub struct GetMissingSites {
     /// The message's conversation.
     pub room: RoomId,
-    /// Its position.
+    /// The message's position in the timeline.
     pub key: Key,
 }
 
-/// The sites at which no server is known to have a message.
+/// The response to [`GetMissingSites`]: the sites at which no server is known to have the message.
 #[update(72)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct MissingSites {
     /// The message's position.
     pub key: Key,
-    /// Their names, or "the main site".
+    /// The names of those sites. The main site has no name, and is listed as "the main site".
     pub sites: Vec<String>,
 }
