@@ -1,11 +1,20 @@
-//! Which type answers a request.
+//! The traits that tie a request to the type of its response, so that the compiler checks what a
+//! caller expects.
+//!
+//! A server answers a request with one or more [`Item`]s. The first release's responses, such as
+//! [`Page`], each have their own variant of `Item`. Every later response is a numbered update,
+//! which travels as a [`RawUpdate`] in `Item::Fact`. [`Response`] extracts a value from either
+//! form.
+//!
+//! The `#[request]` macro implements [`Query`] and [`AlsoAnsweredBy`] from a request's declaration.
 
 use super::{Feature, FeatureUpdate};
 use crate::wire::session::{
     Item, Named, Page, Participants, RawUpdate, RoomList, RoomOpened, Status, TopicIs,
 };
 
-/// A request that is answered with data. Its declaration names the type: `#[request(…, response = WebhookList)]`.
+/// A request that is answered with data. Its declaration names the type of the response, as in
+/// `#[request(…, response = WebhookList)]`.
 ///
 /// ```
 /// use chatty_protocol::features::Query;
@@ -23,16 +32,18 @@ use crate::wire::session::{
 /// let _: Option<CreatedWebhook> = ListWebhooks::response_among(&[]);
 /// ```
 pub trait Query: Feature {
-    /// What answers it. A long list comes as several of these.
+    /// The type of the response. A long list comes as several responses.
     type Response: Response;
 
-    /// Whether a response answers this request, and not a concurrent one. Updates carry no request ID, so a declaration
-    /// gives the rule with `matches = …` where two responses could be confused.
+    /// Whether a response belongs to this request, and not to a concurrent one of the same type.
+    ///
+    /// Updates carry no request ID. Where two responses could be confused, the request's
+    /// declaration supplies this method with `matches = …`. By default, every response matches.
     fn is_answered_by(&self, _response: &Self::Response) -> bool {
         true
     }
 
-    /// Decodes an update, if it is the response to a request of this type.
+    /// Decodes an update as this request's response. Returns `None` if it has another type.
     fn response_in(update: &RawUpdate) -> Option<Self::Response> {
         Self::Response::from_update(update)
     }
@@ -43,9 +54,10 @@ pub trait Query: Feature {
     }
 }
 
-/// A request whose response may be accompanied by an update of type `T`. Its declaration says `also = T`.
+/// A request whose response may be accompanied by an update of type `T`. Its declaration says `also
+/// = T`.
 pub trait AlsoAnsweredBy<T: FeatureUpdate>: Query {
-    /// The first such update among the items that a server has sent for one request.
+    /// The first update of type `T` among the items that a server has sent for one request.
     fn extra_among<'a>(items: impl IntoIterator<Item = &'a Item>) -> Option<T> {
         items.into_iter().find_map(T::from_item)
     }
@@ -71,6 +83,8 @@ impl<T: FeatureUpdate> Response for T {
     }
 }
 
+/// Implements [`Response`] for the types that have their own variant of [`Item`], and so never
+/// arrive as an update. Each row is `Variant(Type)`.
 macro_rules! items_as_responses {
     ($($variant:ident($response:ident),)*) => {$(
         impl Response for $response {

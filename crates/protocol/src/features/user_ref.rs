@@ -1,4 +1,4 @@
-//! Identifies the user that a request is about.
+//! The type by which a request names another user, such as the one to add to a room.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,8 +7,8 @@ use crate::types::id::AccountId;
 /// A user, by nickname as typed or by account ID.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum UserRef {
-    /// The current holder of this name.
+    /// The user who has this nickname when the server handles the request.
     Nick(String),
-    /// That account, whatever its name is.
+    /// The user with this account, whatever their nickname is.
     Account(AccountId),
 }
