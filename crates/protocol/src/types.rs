@@ -1,4 +1,7 @@
-//! The plain data that everything else uses: ids, keys, times, events.
+//! The plain data types that everything else uses, such as IDs, timestamps, events and tokens.
+//!
+//! This file also has the helpers that those types share for encoding and hashing. Values are
+//! encoded with postcard, a binary format that writes fields in order and without their names.
 
 pub mod activity;
 #[doc(hidden)]
@@ -57,11 +60,16 @@ pub mod token;
 pub mod translatable;
 pub mod vector;
 
-// The released paths of renamed modules.
+// `manner` is the name under which `message_style` was released.
 #[doc(hidden)]
 pub use message_style as manner;
 
-/// Reads a last field that earlier releases leave out. Its type must not be followed by anything.
+/// Deserializes a field that was appended to a type after its release, for use with
+/// `#[serde(deserialize_with = …)]`. Earlier releases leave the field out, so a field that can't be
+/// decoded gets its default value.
+///
+/// The type that has the field must come last in the encoded bytes. Otherwise whatever follows it
+/// would be read as the missing field.
 pub(crate) fn trailing<'de, D, T>(deserializer: D) -> Result<T, D::Error>
 where
     D: serde::Deserializer<'de>,
@@ -76,7 +84,8 @@ pub fn to_bytes(value: &impl serde::Serialize) -> Vec<u8> {
     postcard::to_allocvec(value).unwrap_or_default()
 }
 
-/// The first 16 bytes of a hash as a number, which is short but still collision-resistant.
+/// The first 16 bytes of a hash, as a big-endian number. That is short, but still resists
+/// collisions.
 #[doc(hidden)]
 pub fn first_sixteen(hash: &blake3::Hash) -> u128 {
     hash.as_bytes().first_chunk::<16>().map_or(0, |bytes| u128::from_be_bytes(*bytes))
@@ -88,7 +97,7 @@ mod tests {
 
     #[test]
     fn first_sixteen_is_big_endian() {
-        let hash = blake3::Hash::from_bytes(std::array::from_fn(|nth| nth as u8));
+        let hash = blake3::Hash::from_bytes(std::array::from_fn(|index| index as u8));
         assert_eq!(first_sixteen(&hash), 0x0001_0203_0405_0607_0809_0a0b_0c0d_0e0f);
     }
 }

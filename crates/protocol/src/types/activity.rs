@@ -1,4 +1,6 @@
-//! The kinds of item in a user's Activity.
+//! The kinds of item in a user's *Activity*, and the filters for listing them. Activity is the
+//! user's list of the messages that mention them and the threads that they follow. It can also list
+//! the messages that they have saved.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,30 +8,30 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ActivityKind {
-    /// It asks them for an acknowledgement.
+    /// The message is urgent, and asks the user to acknowledge it.
     Urgent,
-    /// It mentions them.
+    /// The message mentions the user.
     Mention,
-    /// It mentions the whole room.
+    /// The message mentions the whole room, as `@channel` does.
     RoomMention,
-    /// It starts a thread that they follow, in which others have replied.
+    /// The message starts a thread that the user follows, and in which others have replied.
     Thread,
-    /// They saved it.
+    /// The user has saved the message.
     Saved,
 }
 
-/// Which items to list.
+/// Which items of a user's Activity to list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ActivityFilter {
-    /// Mentions and threads.
+    /// Mentions and threads, but not saved messages.
     #[default]
     All,
-    /// Those that are unread.
+    /// The mentions and threads that are unread.
     Unread,
-    /// Mentions of any kind.
+    /// Mentions of the user or of a whole room, including urgent messages.
     Mentions,
-    /// Threads.
+    /// The threads that the user follows.
     Threads,
     /// Saved messages.
     Saved,

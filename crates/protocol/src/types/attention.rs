@@ -1,8 +1,12 @@
-//! How a message asks for attention: whether it stays in its thread, mentions the whole room, or is urgent.
+//! How a message asks for attention: whether it stays in its thread, mentions the whole room, or is
+//! urgent. The server that accepts a message records this in an [`Attention`].
 //!
-//! In an encoded message, the [`Attention`] comes after the file or the tags, behind a byte that no
-//! UTF-8 text contains. Older releases take it for invalid tags or for bytes after the file, and
-//! ignore it.
+//! An *urgent* message *awaits* each of its recipients until they *acknowledge* it with a ✅
+//! reaction. If it mentions a user group, one member can acknowledge it for the whole group.
+//!
+//! In an encoded message, the [`Attention`] comes after the message's file or its gateway's tags.
+//! It is introduced by the byte 255, which no UTF-8 text contains. Older releases therefore take it
+//! for invalid tags, or for extra bytes after the file, and ignore it.
 
 use chatty_derive::{Fields, New};
 use serde::{Deserialize, Serialize};
@@ -14,28 +18,35 @@ use crate::types::text::{MentionMatcher, Span, spans};
 /// The reaction that acknowledges an urgent message.
 pub const ACKNOWLEDGEMENT: &str = "✅";
 
-/// What the accepting server recorded about a message. Edits don't change it.
+/// How one message asks for attention, as recorded by the server that accepted it. Edits don't
+/// change this.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct Attention {
-    /// Whether it is a reply that the web app and the terminal show only in its thread.
+    /// Whether the message is a reply that the web app and the terminal show only in its thread.
     pub is_thread_only: bool,
-    /// Whether it mentions the whole room.
+    /// How the message mentions the whole room, if it does.
     pub room_mention: Option<RoomMention>,
-    /// The users who must acknowledge it, with their names at the time. Empty unless it is urgent.
+    /// The users who are asked to acknowledge the message, with their names at the time. The list
+    /// is empty unless the message is urgent.
     pub urgent_for: Vec<(AccountId, String)>,
-    /// The user groups that it mentions. They are encoded at the end of the message.
+    /// The user groups that the message mentions. They are encoded separately, at the end of the
+    /// message.
     #[serde(skip)]
     pub groups: Vec<GroupMention>,
 }
 
 /// A mention of a user group.
+///
+/// A member whom an urgent message also mentions by name must acknowledge it personally. That is
+/// recorded as an additional group that has no name and only this member.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct GroupMention {
-    /// The name after `@`. It is empty for one member who is also mentioned by name.
+    /// The group's name, without the `@`. It is empty for such a group of one.
     pub name: String,
-    /// If the message is urgent: the users of whom one must acknowledge it.
+    /// The members, any one of whom can acknowledge the message for the group. The list is empty
+    /// unless the message is urgent.
     pub any_of: Vec<AccountId>,
 }
 
@@ -45,12 +56,13 @@ impl Attention {
         !self.urgent_for.is_empty()
     }
 
-    /// Whether this user must acknowledge the message.
+    /// Whether this user is among those who are asked to acknowledge the message.
     pub fn is_urgent_for(&self, account: AccountId) -> bool {
         self.urgent_for.iter().any(|(recipient, _)| *recipient == account)
     }
 
-    /// Whether it waits for this user, given who has acknowledged it. One acknowledgement counts for a whole group.
+    /// Whether the message still needs this user's acknowledgement. `has_acknowledged` says whether
+    /// a given user has acknowledged it.
     pub fn awaits(&self, account: AccountId, has_acknowledged: impl Fn(AccountId) -> bool) -> bool {
         if !self.is_urgent_for(account) || has_acknowledged(account) {
             return false;
@@ -59,15 +71,23 @@ impl Attention {
         let mut own_groups =
             self.groups.iter().filter(|group| group.any_of.contains(&account)).peekable();
         if own_groups.peek().is_none() {
+            // The user is in no mentioned group, so nobody else can acknowledge for them.
             return true;
         }
-        own_groups.any(|group| !group.any_of.iter().any(|user| has_acknowledged(*user)))
+
+        // The user is awaited as long as one of their groups has no acknowledgement.
+        own_groups.any(|group| {
+            let is_acknowledged = group.any_of.iter().any(|user| has_acknowledged(*user));
+            !is_acknowledged
+        })
     }
 }
 
 impl MessageDetails {
-    /// Whether the message is urgent for this user, and neither they nor their group has acknowledged it.
+    /// Whether the message is urgent for this user, and still needs their acknowledgement.
     pub fn awaits_acknowledgement(&self, account: AccountId) -> bool {
+        // A monitoring system's alert awaits nobody once anyone has acknowledged it, or once it is
+        // resolved.
         if self.extensions.alert().is_some() {
             return self.attention.is_urgent_for(account) && self.open_alert().is_some();
         }
@@ -76,23 +96,25 @@ impl MessageDetails {
 
     /// Whether this user has reacted with [`ACKNOWLEDGEMENT`].
     pub fn is_acknowledged_by(&self, account: AccountId) -> bool {
-        let mut reactions = self.annotations.iter().flat_map(|state| &state.reactions);
+        let mut reactions = self.annotations.iter().flat_map(|annotations| &annotations.reactions);
         reactions.any(|reaction| reaction.emoji == ACKNOWLEDGEMENT && reaction.includes(account))
     }
 }
 
-/// A mention of a whole room. The order of the variants is stored on disk.
+/// A mention of a whole room. The variants are ordered from the narrowest to the widest, and that
+/// order is stored on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum RoomMention {
-    /// `@here`: notifies the members who are connected, and is not in their Activity.
+    /// `@here`, which notifies the members who are connected. It does not appear in their Activity
+    /// list.
     Here,
-    /// `@channel`, `@all` or `@everyone`: notifies all members.
+    /// `@channel`, `@all` or `@everyone`, which notifies all members.
     Channel,
 }
 
 impl RoomMention {
-    /// The names that follow the `@`.
+    /// Each name that mentions the room after an `@`, with the kind of mention that it makes.
     pub const NAMES: [(&str, Self); 4] = [
         ("channel", Self::Channel),
         ("all", Self::Channel),
@@ -100,14 +122,19 @@ impl RoomMention {
         ("here", Self::Here),
     ];
 
-    /// Finds the widest room mention in a text, outside code, links and quotations. If a user has
-    /// one of the [`Self::NAMES`], that name mentions the user instead of the room.
+    /// Finds the widest room mention in a text, outside code, links and quotations.
+    ///
+    /// `is_user` says whether a user has a given nickname. If a user has one of the
+    /// [`Self::NAMES`], that name mentions the user instead of the room.
     pub fn find(text: &str, is_user: impl Fn(&str) -> bool) -> Option<Self> {
         if !text.contains('@') {
             return None;
         }
 
         let text: String = text.split_inclusive('\n').map(without_quoted_mentions).collect();
+
+        // Pass `NAMES` as if they were users' names, so that `spans` returns them as `Span::Name`.
+        // The empty arguments are a reader's own name and highlight words, which don't apply here.
         let matcher = MentionMatcher::new("", [], Self::NAMES.map(|(name, _)| name));
 
         let mut widest: Option<Self> = None;
@@ -116,6 +143,7 @@ impl RoomMention {
                 && let Some((name, mention)) = Self::named_by(&word)
                 && !is_user(name)
             {
+                // `None` is less than any mention.
                 widest = widest.max(Some(mention));
             }
         }
@@ -140,6 +168,7 @@ mod tests {
 
     #[test]
     fn room_mention_needs_an_at_sign_outside_code_and_yields_to_users() {
+        // A user has the nickname "all".
         let find = |text| RoomMention::find(text, |name| name == "all");
         assert_eq!(find("@here tea, @Everyone!"), Some(RoomMention::Channel));
         assert_eq!(find("@here and @all"), Some(RoomMention::Here));

@@ -1,29 +1,36 @@
-//! The buttons of an app's message.
+//! The buttons that an app can put on its message, and their limits.
+//!
+//! Apps use Slack's API, so the fields follow Slack's. When a user clicks a button, the app gets
+//! back the IDs and the value that it gave that button.
 
 use serde::{Deserialize, Serialize};
 
-/// The most buttons on a message.
+/// The maximum number of buttons on a message.
 pub const BUTTONS_MAX: usize = 25;
-/// The most bytes of a message's buttons together. They also count towards its size.
+/// The maximum encoded size of all of a message's buttons, in bytes. They also count towards the
+/// size of the message.
 pub const BUTTONS_BYTES_MAX: usize = 8 << 10;
 
-/// A button. Everyone who can read its message gets all of it.
+/// A button on a message. Everyone who can read the message receives all of these fields, including
+/// those that are meant for the app.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Button {
-    /// What it says.
+    /// The text on the button.
     pub label: String,
-    /// How it looks.
+    /// How the button looks.
     pub style: ButtonStyle,
-    /// A question that the user must confirm first, unless it is empty.
+    /// A question that the user must confirm before a click takes effect. It is empty if the button
+    /// needs no confirmation.
     pub question: String,
-    /// The app's name for its group.
+    /// The app's ID for the block, or group of buttons, that contains this button.
     pub block_id: String,
-    /// The app's name for it.
+    /// The app's ID for this button.
     pub action_id: String,
-    /// The app's data.
+    /// Data of the app's choice, which it gets back with a click.
     pub value: String,
-    /// Whether it is of an attachment, for which apps expect another format of click.
+    /// Whether the button comes from a Slack *attachment*, the format that preceded blocks. Apps
+    /// expect a different payload for a click on such a button.
     pub is_legacy: bool,
 }
 
@@ -31,16 +38,17 @@ pub struct Button {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ButtonStyle {
-    /// Like any other.
+    /// An ordinary button.
     #[default]
     Plain,
-    /// As the expected choice.
+    /// Highlighted as the expected choice.
     Primary,
-    /// As a warning.
+    /// Highlighted as a warning.
     Danger,
 }
 
-/// Whether buttons are within the limits.
+/// Whether one message can have these buttons: they exceed neither [`BUTTONS_MAX`] nor
+/// [`BUTTONS_BYTES_MAX`].
 pub fn fit(buttons: &[Button]) -> bool {
     buttons.len() <= BUTTONS_MAX && super::to_bytes(&buttons).len() <= BUTTONS_BYTES_MAX
 }

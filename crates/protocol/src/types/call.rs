@@ -1,4 +1,15 @@
-//! Calls: what participants send and view, and the plan by which a server forwards it.
+//! The types of audio and video calls that clients, the core and the media thread share.
+//!
+//! No server hosts a call. Each browser has one media connection, to the server that it already
+//! uses, and the servers forward media to each other. This file has three parts:
+//!
+//! - The *announcement* is the ordinary message that says that a call has started, and links to it.
+//!   When the call is over, a server edits the message to add the call's [`Ending`].
+//! - [`Sending`] and [`Viewing`] say what a participant sends and wants to see. A browser receives
+//!   media in a fixed number of *slots*, each of which carries one voice or video at a time.
+//! - The core derives a [`MediaPlan`] from the participants. The server's media thread forwards the
+//!   *streams* that the plan lists, and reports back with [`MediaEvent`]s. A stream is one
+//!   [`Track`] of one participant, such as their voice.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -9,13 +20,14 @@ use super::id::{AccountId, LinkId, RoomId};
 use super::image::digest;
 use super::to_bytes;
 
-/// The most participants in a call.
+/// The maximum number of participants in a call.
 pub const PARTICIPANTS_MAX: usize = 25;
 /// How many voices a participant hears at once.
 pub const VOICE_SLOTS: usize = 4;
 /// How many cameras a participant sees at once.
 pub const CAMERA_SLOTS: usize = 9;
-/// The largest SDP offer in bytes. Browsers need under half of it.
+/// The maximum size in bytes of the SDP offer, in which a browser describes the media connection
+/// that it wants. Browsers need less than half of this.
 pub const OFFER_BYTES_MAX: usize = 56 << 10;
 /// The first minor version of the protocol that has calls.
 pub const CALLS_SINCE: u16 = 6;
@@ -26,32 +38,39 @@ const LINK_PATH: &str = "/#call/";
 /// What precedes the link in an [`announcement`].
 pub(super) const ANNOUNCEMENT: &str = "/me started a call: ";
 
-/// What follows the link of a call that nobody has answered.
+/// The text of [`Ending::Unanswered`] in an announcement.
 const UNANSWERED: &str = "no answer";
-/// The same if someone has declined it.
+/// The text of [`Ending::Declined`] in an announcement.
 const DECLINED: &str = "declined";
 
+/// Whether a text is exactly an [`announcement`] of some conversation's call, with or without an
+/// [`Ending`].
 pub(super) fn has_announcement_form(text: &str) -> bool {
-    let start = Ending::split(text).map_or(text, |(start, _)| start);
-    let link = start.strip_prefix(ANNOUNCEMENT).filter(|link| !link.contains(char::is_whitespace));
-    link.and_then(|link| link.rsplit_once(LINK_PATH))
-        .is_some_and(|(_, room)| room.parse::<RoomId>().is_ok())
+    let without_ending = Ending::split(text).map_or(text, |(announcement, _)| announcement);
+    let Some(link) = without_ending.strip_prefix(ANNOUNCEMENT) else { return false };
+    if link.contains(char::is_whitespace) {
+        return false;
+    }
+    link.rsplit_once(LINK_PATH).is_some_and(|(_, room)| room.parse::<RoomId>().is_ok())
 }
 
-/// How a call has ended. A server adds it to the call's [`announcement`] as an edit, in a form that every client can show.
+/// How a call has ended. A server appends this to the call's [`announcement`] with an edit. It is
+/// plain text, so that every client can show it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[non_exhaustive]
 pub enum Ending {
-    /// Nobody else has joined.
+    /// Nobody but the caller joined.
     Unanswered,
-    /// Nobody else has joined, and someone has declined.
+    /// Nobody but the caller joined, and someone declined the call.
     Declined,
-    /// The seconds from when it first had two participants to when it last had two.
+    /// The call lasted this many seconds, from when it first had two participants to when it last
+    /// had two.
     Lasted(u32),
 }
 
 impl Ending {
-    /// The text of an announcement with this ending.
+    /// Appends this ending to an announcement in parentheses, such as `(no answer)` or `(2 min 5
+    /// s)`.
     pub fn added_to(self, announcement: &str) -> String {
         match self {
             Self::Unanswered => format!("{announcement} ({UNANSWERED})"),
@@ -62,7 +81,8 @@ impl Ending {
         }
     }
 
-    /// Splits such a text into the announcement and its ending.
+    /// Splits a text that [`Self::added_to`] has built into the announcement and its ending.
+    /// Returns `None` if the text has no ending.
     pub fn split(text: &str) -> Option<(&str, Self)> {
         let (announcement, ending) = text.strip_suffix(')')?.rsplit_once(" (")?;
         match ending {
@@ -72,22 +92,27 @@ impl Ending {
         }
 
         let (minutes, seconds) = ending.strip_suffix(" s")?.split_once(" min ")?;
-        let whole_minutes = minutes.parse::<u32>().ok()?.checked_mul(60)?;
-        Some((announcement, Self::Lasted(whole_minutes.checked_add(seconds.parse().ok()?)?)))
+        let minutes: u32 = minutes.parse().ok()?;
+        let seconds: u32 = seconds.parse().ok()?;
+        let total_seconds = minutes.checked_mul(60)?.checked_add(seconds)?;
+        Some((announcement, Self::Lasted(total_seconds)))
     }
 }
 
-/// Whether a text starts like an [`announcement`]. This is cheaper than finding its message's kind.
+/// Whether a text starts like an [`announcement`]. This quick test rules out most messages, before
+/// the more expensive work of determining a message's kind.
 pub fn may_be_announcement(text: &str) -> bool {
     text.starts_with(ANNOUNCEMENT)
 }
 
-/// The message that says that a call has started, with a link to the web app at this origin.
+/// The text of the message that says that a call has started. `origin` is the web app's origin,
+/// such as `https://chat.example.org`, to which the text links.
 pub fn announcement(origin: &str, room: RoomId) -> String {
     format!("{ANNOUNCEMENT}{origin}{LINK_PATH}{room}")
 }
 
-/// Whether a text ends with the link to this conversation's call.
+/// Whether a text ends with the link to this conversation's call. An announcement no longer does
+/// once its [`Ending`] was added.
 pub fn is_announcement(text: &str, room: RoomId) -> bool {
     text.rsplit_once(LINK_PATH).is_some_and(|(_, id)| id == room.to_string())
 }
@@ -105,25 +130,26 @@ pub struct Sending {
 }
 
 impl Sending {
-    /// Each argument is the field of its name.
+    /// Creates the value from its three fields.
     pub const fn new(has_voice: bool, has_camera: bool, has_screen: bool) -> Self {
         Self { has_voice, has_camera, has_screen }
     }
 }
 
-/// Whose video a participant receives in each slot.
+/// Whose video a participant wants to receive in each slot. `None` leaves a slot empty.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Viewing {
-    /// Whose screen.
+    /// The user whose shared screen is shown.
     pub screen: Option<AccountId>,
-    /// Whose cameras.
+    /// For each camera slot, the user whose camera is shown.
     pub cameras: [Option<AccountId>; CAMERA_SLOTS],
-    /// Whether the cameras are shown large.
+    /// Whether the cameras are shown large, and so need [`Track::LargeCamera`].
     pub is_large: bool,
 }
 
-/// One kind of a participant's media. A camera sends two simulcast layers.
+/// One kind of a participant's media. A camera is sent in two sizes at once (simulcast), so that
+/// each viewer can get the one that suits them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 #[allow(missing_docs)]
@@ -135,55 +161,65 @@ pub enum Track {
 }
 
 impl Track {
-    /// In the order of their numbers.
+    /// Every track, such that `ALL[track as usize]` is `track`.
     pub const ALL: [Self; 4] = [Self::Voice, Self::Screen, Self::SmallCamera, Self::LargeCamera];
 }
 
-/// One track of one participant's connection. Its two lowest bits are the track.
+/// The bits of a [`StreamId`] that hold its [`Track`].
+const TRACK_MASK: u64 = 0b11;
+
+/// Identifies one track of one participant's connection. The two lowest bits are the [`Track`]. The
+/// others are a hash that all streams of that connection share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct StreamId(pub u64);
 
 impl StreamId {
-    /// The voice of a user who joined a call at this time.
+    /// The ID of the voice stream of a user who joined a conversation's call at this time.
     pub fn voice(room: RoomId, account: AccountId, joined_ms: u64) -> Self {
-        Self(digest(&to_bytes(&(room, account, joined_ms))) as u64).with(Track::Voice)
+        let connection_hash = digest(&to_bytes(&(room, account, joined_ms))) as u64;
+        Self(connection_hash).with(Track::Voice)
     }
 
-    /// Another track of the same connection.
+    /// The ID of the given track of the same connection.
     #[must_use]
     pub const fn with(self, track: Track) -> Self {
-        Self(self.0 & !3 | track as u64)
+        Self((self.0 & !TRACK_MASK) | track as u64)
     }
 
-    /// Its kind of media.
+    /// The kind of media in this stream.
     pub const fn track(self) -> Track {
-        Track::ALL[(self.0 & 3) as usize]
+        Track::ALL[(self.0 & TRACK_MASK) as usize]
     }
 
-    /// The RTP contributing source by which browsers tell who is speaking.
+    /// The number by which browsers tell who is speaking. It is the upper half of the ID, and is
+    /// sent as the contributing source (CSRC) of RTP packets.
     pub const fn speaker(self) -> u32 {
         (self.0 >> 32) as u32
     }
 }
 
-/// What is left out on a path that is too slow. Each level includes those before it.
+/// How much media a server leaves out on a network path that is too slow. The levels are ordered
+/// from the mildest, and each also leaves out what the earlier ones do.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 #[non_exhaustive]
 #[allow(missing_docs)]
 pub enum Throttle {
+    /// Nothing is left out.
     #[default]
     None,
     NoLargeCameras,
     NoCameras,
+    /// Shared screens are left out too, so only audio remains.
     NoVideo,
+    /// Only one voice is forwarded at a time.
     OneVoice,
     NoAudio,
 }
 
 impl Throttle {
-    /// From the mildest.
+    /// Every level, starting with the mildest.
     pub const ALL: [Self; 6] = [
         Self::None,
         Self::NoLargeCameras,
@@ -193,14 +229,15 @@ impl Throttle {
         Self::NoAudio,
     ];
 
-    /// Whether it lets a track pass.
+    /// Whether this level lets a track pass.
     pub fn allows(self, track: Track) -> bool {
-        self < match track {
+        let first_blocking_level = match track {
             Track::LargeCamera => Self::NoLargeCameras,
             Track::SmallCamera => Self::NoCameras,
             Track::Screen => Self::NoVideo,
             Track::Voice => Self::NoAudio,
-        }
+        };
+        self < first_blocking_level
     }
 }
 
@@ -208,7 +245,7 @@ impl Throttle {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum CallEnd {
-    /// It broke. A new one may work.
+    /// The connection broke. A new one may work.
     Failed,
     /// The user has joined on another device.
     Moved,
@@ -216,25 +253,27 @@ pub enum CallEnd {
     Removed,
     /// Calls were turned off.
     Disabled,
-    /// The server's address for clients leads to no IP address.
+    /// The address that the server gives to clients does not resolve to an IP address.
     NoAddress,
-    /// The offer lacks something that a call needs.
+    /// The browser's SDP offer lacks something that a call needs.
     BadOffer,
 }
 
-/// A browser's media connection to this server. No number is used twice in a run.
+/// Identifies a browser's media connection to this server. No ID is used twice in one run of the
+/// server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ConnectionId(pub u64);
 
-/// Everything that a server forwards. It drops all other media.
+/// The list of all media that one server forwards. The server drops any other media.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct MediaPlan {
-    /// The browsers' connections. One that is not listed is closed.
+    /// What each browser sends and receives. A connection that is not listed is closed.
     pub connections: BTreeMap<ConnectionId, ConnectionPlan>,
-    /// What other servers get, with the call of each stream.
+    /// For each link to another server, the streams to send there. Each stream comes with the
+    /// conversation whose call it belongs to.
     pub outgoing: BTreeMap<LinkId, BTreeMap<StreamId, RoomId>>,
-    /// The link from which each stream of another server is accepted.
+    /// For each stream that comes from another server, the link on which it is accepted.
     pub incoming: BTreeMap<StreamId, LinkId>,
 }
 
@@ -242,39 +281,40 @@ pub struct MediaPlan {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct ConnectionPlan {
-    /// The streams that are accepted from it.
+    /// The streams that the server accepts from the browser.
     pub sends: Vec<StreamId>,
-    /// The voices of which it gets the loudest.
+    /// The voice streams that the browser may hear. It gets the loudest [`VOICE_SLOTS`] of them.
     pub voices: Vec<StreamId>,
-    /// The stream in each video slot: the screen, then the cameras.
+    /// The stream in each video slot, or `None` for an empty slot. The first slot is the screen,
+    /// and the others are the cameras.
     pub videos: Vec<Option<StreamId>>,
-    /// This machine's address on the network by which the browser's session has arrived, unless that is loopback.
+    /// The local IP address at which the browser's session has reached this server. `None` if that
+    /// is a loopback address.
     pub arrived_at: Option<IpAddr>,
 }
 
 impl ConnectionPlan {
-    /// All that it may receive. A small camera stands in for a large one that doesn't arrive.
+    /// All streams that the browser may receive. For each large camera this includes the small one,
+    /// which stands in for it if it doesn't arrive.
     pub fn receives(&self) -> impl Iterator<Item = StreamId> {
         let videos = self.videos.iter().flatten().copied();
-        let large = videos.clone().filter(|stream| stream.track() == Track::LargeCamera);
-        self.voices
-            .iter()
-            .copied()
-            .chain(videos)
-            .chain(large.map(|stream| stream.with(Track::SmallCamera)))
+        let large_cameras = videos.clone().filter(|stream| stream.track() == Track::LargeCamera);
+        let stand_ins = large_cameras.map(|stream| stream.with(Track::SmallCamera));
+        self.voices.iter().copied().chain(videos).chain(stand_ins)
     }
 }
 
-/// What the media thread reports.
+/// What a server's media thread reports to the core.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum MediaEvent {
     /// The SDP answer to a connection's offer, or why the connection has ended.
     Connection(ConnectionId, Result<String, CallEnd>),
-    /// What is left out on a link from now on.
+    /// The link to another server has this throttle level from now on.
     Throttled(LinkId, Throttle),
-    /// What is left out towards a browser from now on.
+    /// The connection to a browser has this throttle level from now on.
     BrowserThrottled(ConnectionId, Throttle),
-    /// Whether a connection is taking so long to be established that the others should know. It is false once it is established.
+    /// With `true`, a connection is taking so long to be established that the other participants
+    /// should be told. With `false`, it has now been established.
     Delayed(ConnectionId, bool),
 }

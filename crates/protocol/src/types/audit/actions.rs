@@ -1,4 +1,9 @@
 //! The table of actions that the audit log records, and the categories that they are filtered by.
+//!
+//! Each row of the table gives an action's variant, its *code*, its category and its *template*.
+//! The code identifies the action on disk and in JSON. The template is the English sentence that
+//! describes a record. In it, `{actor}` stands for the user who acted, `{target}` for the account
+//! that was acted on, and `{room}` for the room.
 
 use serde::{Deserialize, Serialize};
 
@@ -40,7 +45,7 @@ impl AuditCategory {
         Self::Servers,
     ];
 
-    /// Its name in commands and JSON.
+    /// The category's name in commands and JSON.
     pub const fn code(self) -> &'static str {
         match self {
             Self::Roles => "roles",
@@ -55,7 +60,7 @@ impl AuditCategory {
         }
     }
 
-    /// The category with this code.
+    /// The category with this code, or `None` if the code is unknown.
     pub fn from_code(code: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|category| category.code() == code)
     }
@@ -64,7 +69,7 @@ impl AuditCategory {
 /// Defines [`AuditAction`] from rows of the form `Variant = "code", Category, "English template";`.
 macro_rules! actions {
     ($($name:ident = $code:literal, $category:ident, $template:literal;)*) => {
-        /// An action that is recorded.
+        /// An action that the audit log records.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         #[non_exhaustive]
         pub enum AuditAction {
@@ -75,21 +80,24 @@ macro_rules! actions {
             /// Every action.
             pub const ALL: &[Self] = &[$(Self::$name),*];
 
-            /// The action's name on disk and in JSON. Its Fluent message is `audit-<code>`.
+            /// The action's name on disk and in JSON. The key of its translated template is
+            /// `audit-<code>`.
             pub const fn code(self) -> &'static str {
                 match self { $(Self::$name => $code,)* }
             }
 
-            /// The action with this code, unless it is from a newer version.
+            /// The action with this code, or `None` if the code is unknown, as that of a newer
+            /// version may be.
             pub fn from_code(code: &str) -> Option<Self> {
                 Self::ALL.iter().copied().find(|action| action.code() == code)
             }
 
-            /// Its category.
+            /// The category under which the action is listed.
             pub const fn category(self) -> AuditCategory {
                 match self { $(Self::$name => AuditCategory::$category,)* }
             }
 
+            /// The English sentence that describes the action, with its placeholders.
             pub(crate) const fn template(self) -> &'static str {
                 match self { $(Self::$name => $template,)* }
             }
