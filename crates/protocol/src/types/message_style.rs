@@ -1,8 +1,9 @@
-//! The style of a message: ordinary, an action or a notice.
+//! The style of a message: ordinary, an action or a notice. The released API calls a style a
+//! [`Manner`].
 //!
-//! The sender puts a prefix before the text, and the accepting server records its meaning (see
-//! [`TrailingFields`](crate::types::event::TrailingFields)). The text is stored as typed, so programs that do not
-//! know the prefixes still show what was meant.
+//! The sender selects a style with a prefix, as in `/me waves`. The server that accepts the message
+//! records the style in its [`TrailingFields`](crate::types::event::TrailingFields). The prefix
+//! stays in the stored text, so programs that know no styles still show what was meant.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,7 +20,7 @@ pub enum Manner {
 }
 
 impl Manner {
-    /// The prefix that selects this style.
+    /// The prefix that selects this style. It is empty for an ordinary message.
     pub const fn mark(self) -> &'static str {
         match self {
             Self::Said => "",
@@ -31,13 +32,16 @@ impl Manner {
     /// Splits a text into its style and the text without the prefix. A prefix with nothing after it
     /// is ordinary text.
     pub fn of(text: &str) -> (Self, &str) {
-        [Self::Done, Self::Notice]
-            .into_iter()
-            .find_map(|manner| Some((manner, manner.unmarked(text)?)))
-            .unwrap_or((Self::Said, text))
+        for manner in [Self::Done, Self::Notice] {
+            if let Some(rest) = manner.unmarked(text) {
+                return (manner, rest);
+            }
+        }
+        (Self::Said, text)
     }
 
-    /// The text after this style's prefix, if it has the prefix.
+    /// The text after this style's prefix. `None` if the text lacks the prefix, or has only
+    /// whitespace after it.
     pub fn unmarked(self, text: &str) -> Option<&str> {
         text.strip_prefix(self.mark()).filter(|rest| !rest.trim().is_empty())
     }
@@ -49,14 +53,14 @@ mod tests {
 
     #[test]
     fn prefix_selects_the_style() {
-        for (text, meant) in [
+        for (text, expected) in [
             ("soup", (Manner::Said, "soup")),
             ("/me waves", (Manner::Done, "waves")),
             ("/notice all is stored", (Manner::Notice, "all is stored")),
             ("/me  ", (Manner::Said, "/me  ")),
             ("/meow", (Manner::Said, "/meow")),
         ] {
-            assert_eq!(Manner::of(text), meant);
+            assert_eq!(Manner::of(text), expected);
         }
     }
 }

@@ -1,6 +1,16 @@
-//! Votes and link previews.
+//! *Notes* on a message: a vote in its poll, the closing of that poll, or the preview of its link.
 //!
-//! Each is stored as a reaction whose name no emoji can have. So it merges, is delivered and is erased like one.
+//! A [`MessageNote`] is stored as a reaction, so it is merged, delivered and erased like one. The
+//! whole note is encoded in the reaction's *name*, which is the field that normally holds the
+//! emoji. Such a name has the byte 1, which no emoji starts with, then a letter for the kind of
+//! note, and then the note's data. For example, the byte 1 and `V5 7` is a vote for the first and
+//! third option, with the ID 7.
+//!
+//! A user can have only so many reactions on one message. In data format 6, notes count towards
+//! that limit, so emoji can displace them. Format 7 therefore adds *lasting* votes and closings.
+//! Their letters are capitals, and each capital has a limit of its own.
+//!
+//! Clients don't get the single notes. Servers send them the combined result, as [`Notes`].
 
 use chatty_derive::New;
 use serde::{Deserialize, Serialize};
@@ -8,14 +18,17 @@ use serde::{Deserialize, Serialize};
 use crate::types::annotation::AnnotationKind;
 use crate::types::message::Reaction;
 
+/// The first character in the name of every note.
+const RESERVED: char = '\u{1}';
+
+// How the name of each kind of note starts. All these prefixes have the same length.
 const VOTE: &str = "\u{1}v";
 const CLOSE: &str = "\u{1}c";
-// From format 7 on.
 const LASTING_VOTE: &str = "\u{1}V";
 const LASTING_CLOSE: &str = "\u{1}C";
 const PREVIEW: &str = "\u{1}p";
 
-/// What a linked page says about itself. No part has a line break.
+/// What a linked page says about itself. No field contains a line break.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct PagePreview {
@@ -25,30 +38,34 @@ pub struct PagePreview {
     pub site: String,
     /// The page's title.
     pub title: String,
-    /// Its description, which may be empty.
+    /// The page's description, which may be empty.
     pub description: String,
 }
 
-/// Something that is added to a message.
+/// A vote, a poll's closing or a link preview, which is added to a message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum MessageNote {
-    /// A user's choices in a poll: see [`Poll::allows`](super::poll::Poll::allows). Their latest vote before the poll
-    /// was closed counts.
+    /// A user's vote in a poll. Their latest vote before the poll was closed counts.
     ///
-    /// The second number tells votes apart, so that one after the closing doesn't replace an equal one before it.
+    /// The first number has a bit for each chosen option: see
+    /// [`Poll::allows`](super::poll::Poll::allows). The second is the vote's ID. Without an ID, a
+    /// vote after the closing would have the same name as an equal vote before it, and replace
+    /// that.
     Vote(u16, u32),
     /// Closes a poll.
     Close,
-    /// Sets or removes the preview.
+    /// Sets the message's link preview, or removes it with `None`.
     Preview(Option<PagePreview>),
 }
 
+/// The released name of [`MessageNote`].
 #[doc(hidden)]
 pub use MessageNote as Note;
 
 impl MessageNote {
-    /// The annotation that stores it in format 7, where reactions can't displace a vote or a closing.
+    /// The reaction that stores this note in format 7, where emoji can't displace a vote or a
+    /// closing.
     pub fn to_lasting_annotation(&self) -> AnnotationKind {
         let emoji = match self {
             Self::Vote(choices, id) => format!("{LASTING_VOTE}{choices} {id}"),
@@ -58,15 +75,15 @@ impl MessageNote {
         AnnotationKind::Reaction { emoji, added: true }
     }
 
-    /// Whether one user's reactions with these names count towards the same limit. Each capital letter after the reserved
-    /// byte has a limit of its own, even if only a later version knows it.
+    /// Whether one user's reactions with these two names count towards the same limit.
+    ///
+    /// Notes with the same capital letter share a limit, even if only a later version knows that
+    /// letter. All other reactions share one further limit.
     pub fn share_limit(name: &str, other: &str) -> bool {
-        let class =
-            |name: &str| name.strip_prefix('\u{1}')?.bytes().next().filter(u8::is_ascii_uppercase);
-        class(name) == class(other)
+        capital_letter_of(name) == capital_letter_of(other)
     }
 
-    /// The annotation that stores it in format 6.
+    /// The reaction that stores this note in format 6.
     pub fn to_annotation(&self) -> AnnotationKind {
         let emoji = match self {
             Self::Vote(choices, id) => format!("{VOTE}{choices} {id}"),
@@ -81,49 +98,59 @@ impl MessageNote {
 
     /// Whether a reaction's name is that of a note, which may be from a newer version.
     pub fn is_name(name: &str) -> bool {
-        name.starts_with('\u{1}')
+        name.starts_with(RESERVED)
     }
 
-    /// The note that a reaction's name stands for.
+    /// Decodes the note in a reaction's name. `None` for an emoji, and for a note that is malformed
+    /// or of an unknown kind.
     pub fn parse(name: &str) -> Option<Self> {
-        match name.split_at_checked(VOTE.len())? {
+        let prefix_length = VOTE.len();
+        match name.split_at_checked(prefix_length)? {
             (VOTE | LASTING_VOTE, rest) => {
                 let (choices, id) = rest.split_once(' ')?;
                 Some(Self::Vote(choices.parse().ok()?, id.parse().ok()?))
             }
             (CLOSE | LASTING_CLOSE, _) => Some(Self::Close),
-            (PREVIEW, rest) => {
-                let mut parts = rest.split('\n').map(str::to_owned);
-                let mut page = || {
-                    Some(PagePreview::new(
-                        parts.next()?,
-                        parts.next()?,
-                        parts.next()?,
-                        parts.next()?,
-                    ))
-                };
-                Some(Self::Preview(page()))
-            }
+            (PREVIEW, rest) => Some(Self::Preview(parse_preview(rest))),
             _ => None,
         }
     }
 
-    /// Whether one user's reactions with these names replace each other.
+    /// Whether one user's reactions with these two names replace each other. Equal names do, and so
+    /// do any two previews.
     pub fn compete(name: &str, other: &str) -> bool {
         name == other || (name.starts_with(PREVIEW) && other.starts_with(PREVIEW))
     }
 }
 
-/// The result of a message's notes.
+/// The letter in a note's name, if it is a capital. `None` for all other reactions.
+fn capital_letter_of(name: &str) -> Option<u8> {
+    let letter = name.strip_prefix(RESERVED)?.bytes().next()?;
+    letter.is_ascii_uppercase().then_some(letter)
+}
+
+/// Decodes the four lines of a preview. Without them, the note removes the preview, and the result
+/// is `None`.
+fn parse_preview(data: &str) -> Option<PagePreview> {
+    let mut lines = data.split('\n').map(str::to_owned);
+    let link = lines.next()?;
+    let site = lines.next()?;
+    let title = lines.next()?;
+    let description = lines.next()?;
+    Some(PagePreview::new(link, site, title, description))
+}
+
+/// The combined result of all notes on a message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Notes {
-    /// Who chose each option of its poll, up to the last that anyone chose.
+    /// For each option of the poll, the users who chose it. The list ends with the last option that
+    /// has a vote.
     pub votes: Vec<Reaction>,
-    /// How many users chose any.
+    /// How many users chose at least one option.
     pub voters: u32,
     /// Whether the poll is closed.
     pub is_closed: bool,
-    /// The preview of its first link.
+    /// The preview of the message's first link.
     pub preview: Option<Box<PagePreview>>,
 }

@@ -1,5 +1,11 @@
-//! Scheduled messages, as they are stored. Each is a [flag](super::flag::Flag): a private event of
-//! its author, which refers to the identity that the message will have once it is sent.
+//! Scheduled messages: how they are stored until the servers send them, and why sending can fail.
+//!
+//! A [`ScheduledMessage`] is stored as a [flag](super::flag::Flag), which is a private event of its
+//! author about one message. Here that message doesn't exist yet, so the flag refers to the
+//! [`Identity`] that it will have once it is sent.
+//!
+//! The event's value has these parts, in this order: the message's author and [`Flag::Scheduled`],
+//! the `ScheduledMessage`, the login that scheduled it, and the message's extensions.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,22 +18,23 @@ use crate::types::message::Reply;
 use crate::types::token::LoginClaims;
 use crate::types::translatable::Text;
 
-/// A message that the servers are to send.
+/// A message that the servers are to send later, on behalf of its author.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ScheduledMessage {
-    /// Its text.
+    /// The message's text.
     pub text: String,
-    /// Its recipient, if it is a direct message.
+    /// The recipient of a direct message. `None` for a message to a room.
     pub to: Option<AccountId>,
-    /// What it replies to.
+    /// What the message replies to.
     pub reply: Option<Reply>,
-    /// Whether that reply stays in its thread.
+    /// Whether the message is a reply that is shown only in its thread.
     pub is_thread_only: bool,
-    /// The site whose servers send it, unless that is the main one.
+    /// The name of the [site](super::site) whose servers send the message. `None` for the main
+    /// site.
     pub site: Option<ServerName>,
-    /// Its mark, which says whether a text in the form of a poll, for example, is meant as one.
-    /// The mark is stored after everything else.
+    /// The message's tagged extra fields. They say, for example, whether a text in the form of a
+    /// poll is meant as one. [`Self::to_change`] encodes them separately, after everything else.
     #[serde(skip)]
     #[doc(hidden)]
     pub extensions: Extensions,
@@ -37,18 +44,19 @@ pub struct ScheduledMessage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum NotSent {
-    /// Its author could not post there.
+    /// The author was no longer allowed to post in the conversation.
     Refused,
-    /// Its mentions had become too many.
+    /// When the message was due, it mentioned too many users.
     TooManyMentions,
-    /// The login or token that scheduled it had ended, or its account was not active.
+    /// The login or token that scheduled the message was no longer valid, or the author's account
+    /// was not active.
     LoggedOut,
-    /// No server could send it within an hour.
+    /// No server could send the message within an hour of its time.
     Late,
 }
 
 impl NotSent {
-    /// Its name in JSON.
+    /// The reason's name in JSON.
     pub const fn code(self) -> &'static str {
         match self {
             Self::Refused => "refused",
@@ -58,7 +66,7 @@ impl NotSent {
         }
     }
 
-    /// The reason, for its author.
+    /// The reason as it is shown to the message's author.
     pub fn text(self) -> Text {
         match self {
             Self::Refused => text!("not-sent-refused", "you could no longer post there"),
@@ -73,7 +81,7 @@ impl NotSent {
 }
 
 impl ScheduledMessage {
-    /// Creates it without a mark.
+    /// Creates a scheduled message without extensions.
     pub const fn new(
         text: String,
         to: Option<AccountId>,
@@ -84,7 +92,8 @@ impl ScheduledMessage {
         Self { text, to, reply, is_thread_only, site, extensions: Extensions::NONE }
     }
 
-    /// The change that stores it, with the credential that must still be valid when it is sent.
+    /// The change that stores this scheduled message. `message` is the identity that it will have.
+    /// `login` is the credential that must still be valid when the message is sent.
     pub fn to_change(&self, message: Identity, login: Option<LoginClaims>) -> Change {
         let mut change = Flag::Scheduled.to_change(message.into());
         change.value.extend(crate::types::to_bytes(&(self, login)));
@@ -94,11 +103,15 @@ impl ScheduledMessage {
 }
 
 impl Event {
-    /// Decodes the message and the credential in a [`Flag::Scheduled`].
+    /// Decodes the scheduled message and the credential that [`ScheduledMessage::to_change`] stored
+    /// in this event. The event must be a [`Flag::Scheduled`]. `None` if it can't be decoded.
     pub fn scheduled(&self) -> Option<(ScheduledMessage, Option<LoginClaims>)> {
+        type Stored = ((AccountId, Flag), ScheduledMessage, Option<LoginClaims>);
+
         let value = self.change()?.value;
-        let ((_flag, message, login), rest) =
-            postcard::take_from_bytes::<((AccountId, Flag), ScheduledMessage, _)>(&value).ok()?;
-        Some((ScheduledMessage { extensions: Extensions::decode(rest), ..message }, login))
+        let ((_author_and_flag, message, login), rest) =
+            postcard::take_from_bytes::<Stored>(&value).ok()?;
+        let extensions = Extensions::decode(rest);
+        Some((ScheduledMessage { extensions, ..message }, login))
     }
 }

@@ -7,16 +7,21 @@
 //! ```
 //!
 //! With `☐` instead of `○`, a user can choose several options.
+//!
+//! A vote's *choices* are a number with one bit for each option. The lowest bit is the first
+//! option, so a vote for Tuesday is `0b10`.
 
 use crate::text;
 use crate::types::translatable::Text;
 
+/// The fewest options of a poll.
+const OPTIONS_MIN: usize = 2;
 /// The most options of a poll.
 pub const OPTIONS_MAX: usize = 10;
 
-const QUESTION: &str = "📊 ";
-const ONE_OF: &str = "○ ";
-const ANY_OF: &str = "☐ ";
+const QUESTION_PREFIX: &str = "📊 ";
+const SINGLE_CHOICE_PREFIX: &str = "○ ";
+const MULTIPLE_CHOICE_PREFIX: &str = "☐ ";
 
 /// A question with options.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,44 +31,43 @@ pub struct Poll<'a> {
     pub question: &'a str,
     /// From two to [`OPTIONS_MAX`] options.
     pub options: Vec<&'a str>,
-    /// Whether a user can choose several.
+    /// Whether a user can choose several options.
     pub is_multiple: bool,
 }
 
 impl<'a> Poll<'a> {
     /// Parses a message's text. Returns `None` if it doesn't have the form of a poll.
     pub fn parse(text: &'a str) -> Option<Self> {
-        let mut lines = text.strip_prefix(QUESTION)?.lines().peekable();
+        let mut lines = text.strip_prefix(QUESTION_PREFIX)?.lines().peekable();
         let question = lines.next()?;
-        let is_multiple = lines.peek()?.starts_with(ANY_OF);
+        let is_multiple = lines.peek()?.starts_with(MULTIPLE_CHOICE_PREFIX);
 
-        let mark = if is_multiple { ANY_OF } else { ONE_OF };
+        let option_prefix = if is_multiple { MULTIPLE_CHOICE_PREFIX } else { SINGLE_CHOICE_PREFIX };
         let mut options = Vec::new();
         // One option too many is enough to reject the text.
         for line in lines.take(OPTIONS_MAX + 1) {
-            options.push(line.strip_prefix(mark)?);
+            options.push(line.strip_prefix(option_prefix)?);
         }
-        if !(2..=OPTIONS_MAX).contains(&options.len()) {
+        if !(OPTIONS_MIN..=OPTIONS_MAX).contains(&options.len()) {
             return None;
         }
         Some(Self { question, options, is_multiple })
     }
 
-    /// The text of a new poll. Empty options are left out.
+    /// Builds the message text of a new poll. Empty options are left out.
     ///
     /// # Errors
-    /// It lacks a question, or has too few or too many different options.
+    /// The question is empty, an option is repeated, or there are too few or too many options.
     pub fn text(question: &str, options: &[String], is_multiple: bool) -> Result<String, Text> {
         let options: Vec<_> = options
             .iter()
             .map(|option| one_line(option))
             .filter(|option| !option.is_empty())
             .collect();
+        // Each option is compared with those before it.
         let has_duplicates = (1..options.len()).any(|nth| options[..nth].contains(&options[nth]));
-        if question.trim().is_empty()
-            || has_duplicates
-            || !(2..=OPTIONS_MAX).contains(&options.len())
-        {
+        let has_valid_count = (OPTIONS_MIN..=OPTIONS_MAX).contains(&options.len());
+        if question.trim().is_empty() || has_duplicates || !has_valid_count {
             return Err(text!(
                 "poll-invalid",
                 "a poll needs a question and 2 to {max} different options",
@@ -71,13 +75,13 @@ impl<'a> Poll<'a> {
             ));
         }
 
-        let mark = if is_multiple { ANY_OF } else { ONE_OF };
+        let option_prefix = if is_multiple { MULTIPLE_CHOICE_PREFIX } else { SINGLE_CHOICE_PREFIX };
         let question = one_line(question);
-        let options = options.join(&format!("\n{mark}"));
-        Ok(format!("{QUESTION}{question}\n{mark}{options}"))
+        let options = options.join(&format!("\n{option_prefix}"));
+        Ok(format!("{QUESTION_PREFIX}{question}\n{option_prefix}{options}"))
     }
 
-    /// Converts option numbers, which start at 1, to the bits of a vote. Returns `None` if a number
+    /// Converts option numbers, which start at 1, to a vote's choices. Returns `None` if a number
     /// is out of range.
     pub fn choices(numbers: &[u8]) -> Option<u16> {
         let mut choices: u16 = 0;
@@ -90,10 +94,11 @@ impl<'a> Poll<'a> {
         Some(choices)
     }
 
-    /// Whether a vote is valid in this poll. Each bit is an option, and the lowest is the first.
+    /// Whether a vote is valid in this poll. `choices` has one bit for each option, and the lowest
+    /// is the first. A vote for no option is valid.
     pub const fn allows(&self, choices: u16) -> bool {
-        let are_all_options = choices >> self.options.len() == 0;
-        are_all_options && (self.is_multiple || choices.count_ones() <= 1)
+        let choices_beyond_last_option = choices >> self.options.len();
+        choices_beyond_last_option == 0 && (self.is_multiple || choices.count_ones() <= 1)
     }
 }
 
@@ -121,10 +126,14 @@ mod tests {
 
     #[test]
     fn other_texts_are_not_polls() {
-        let eleven = format!("📊 Q{}", "\n○ a".repeat(11));
-        for text in
-            ["📊 Sales are up", "📊 Q\n○ a", "📊 Q\n○ a\n☐ b", "📊 Q\n○ a\n○ b\nthanks", &eleven]
-        {
+        let eleven_options = format!("📊 Q{}", "\n○ a".repeat(11));
+        for text in [
+            "📊 Sales are up",
+            "📊 Q\n○ a",
+            "📊 Q\n○ a\n☐ b",
+            "📊 Q\n○ a\n○ b\nthanks",
+            &eleven_options,
+        ] {
             assert_eq!(Poll::parse(text), None, "{text}");
         }
         assert!(Poll::text("Q", &["a".into(), "a ".into()], false).is_err());

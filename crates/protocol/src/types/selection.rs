@@ -1,4 +1,12 @@
-//! Selections of a room's messages.
+//! A [`Selection`] says which of a room's messages a client wants to read. It is part of the
+//! request in `features/timeline/read_messages.rs`.
+//!
+//! The server answers with a *page*: the selected messages, oldest first, and a flag called `more`.
+//! If a selection goes forwards or backwards from a position, `more` says whether there are further
+//! messages in that direction. A *position* is a [`Key`] in the room's timeline.
+//!
+//! A *thread-only* reply is shown in its thread, but not among the room's other messages. The
+//! variants whose names start with `Room` leave such replies out, and so does `FirstUnread`.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,60 +19,63 @@ use super::vector::Vector;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Selection {
-    /// These messages. For each deleted one, an update precedes the page.
+    /// The listed messages. For each one that was deleted, the server sends an update before the
+    /// page.
     These(Vec<MessageRef>),
     /// The messages with this ID, by any author.
     WithId(Mid),
-    /// The messages that follow a position. The page's `more` says whether there are newer ones.
+    /// The oldest messages after a position, including thread-only replies.
     After {
-        /// The position.
+        /// The position after which to read.
         key: Key,
         /// The maximum number of messages.
         limit: u32,
     },
-    /// The newest replies in a thread. The page's `more` says whether there are older ones.
+    /// The newest replies in a thread.
     Thread {
         /// The thread's first message, which is not included.
         root: MessageRef,
-        /// Only replies before this position.
+        /// Selects only replies before this position. `None` starts from the newest reply.
         before: Option<Key>,
         /// The maximum number of replies.
         limit: u32,
     },
-    /// The newest messages before a position, without the replies that stay in their thread. If a thread's first
-    /// message is gone, its first reply is included, to stand for it. `more` says whether there are older ones.
+    /// The newest messages before a position, without thread-only replies. If a thread's first
+    /// message is gone, the thread's first reply is included in its place.
     RoomBefore {
-        /// The position.
+        /// The position before which to read.
         key: Key,
         /// The maximum number of messages.
         limit: u32,
     },
-    /// Like [`Self::RoomBefore`], for the messages that follow a position. `more` says whether there are newer ones.
+    /// Like [`Self::RoomBefore`], for the oldest messages after a position.
     RoomAfter {
-        /// The position.
+        /// The position after which to read.
         key: Key,
         /// The maximum number of messages.
         limit: u32,
     },
-    /// Like [`Self::RoomAfter`], starting with the first unread message, however far back it is. The page is empty if
-    /// there is none.
+    /// Like [`Self::RoomAfter`], but the page starts with the first unread message, however far
+    /// back that is. The page is empty if nothing is unread.
     FirstUnread {
-        /// The user, whose own messages are read.
+        /// The user who reads. Their own messages never count as unread.
         reader: AccountId,
-        /// See [`ReadUpto::since`](crate::features::timeline::conversations::ReadUpto::since).
+        /// Everything up to this position counts as read. See
+        /// [`ReadUpto::since`](crate::features::timeline::conversations::ReadUpto::since).
         since: Key,
-        /// The events that they have seen.
+        /// The events that the reader has seen, which count as read too.
         seen: Vector,
         /// The maximum number of messages.
         limit: u32,
     },
-    /// The newest messages before a position. `more` says whether there are older ones.
+    /// The newest messages before a position, including thread-only replies.
     Before {
-        /// The position.
+        /// The position before which to read.
         key: Key,
         /// The maximum number of messages.
         limit: u32,
     },
-    /// The messages whose IDs are from the first to the second. Both must be of the same millisecond.
+    /// The messages whose IDs are in the range from the first ID to the second, inclusive. An ID
+    /// begins with a time, and both IDs must have the same millisecond.
     WithIds(Mid, Mid),
 }

@@ -1,8 +1,14 @@
-//! How a message, its author and its conversation are described outside the timeline: in notifications, emails, search
-//! results, Activity, quotations and reports.
+//! Describes a message, its author and its conversation outside the timeline: in notifications,
+//! emails, search results, the Activity list, quotations and reports.
 //!
-//! The translation codes start with `push-`, because the web app's service worker has only the
-//! texts with that prefix.
+//! - [`summarize`] gives a message's *summary*: a short text without markup, such as `Poll: Which
+//!   day? (Monday / Tuesday)`.
+//! - [`labelled_name`] gives the author's name, such as `ci (bot)`.
+//! - [`Title`] gives the conversation's name.
+//!
+//! All three produce a [`Text`], which a client can translate by its code. The codes start with
+//! `push-` wherever they are used, because the web app's service worker, which shows push
+//! notifications, has only the translations with that prefix.
 
 use super::content::Content;
 use super::event::Event;
@@ -14,22 +20,23 @@ use super::translatable::{Arg, Text};
 
 use crate::text;
 
-/// What follows a webhook's name in its messages.
+/// Follows a webhook's name where that is the author of a message, as in `ci~hook`.
 pub(crate) const WEBHOOK_SUFFIX: &str = "~hook";
 
-/// A message in plain text, with at most `chars_max` characters of what its author wrote.
+/// The summary of a message with this content and file. It has at most `chars_max` characters of
+/// what the author wrote.
 pub fn summarize(content: &Content<'_>, file: Option<&Attachment>, chars_max: usize) -> Text {
-    let short = |text: &str| shorten(plain(text), chars_max);
+    let excerpt = |text: &str| shorten(plain(text), chars_max);
     match content {
         Content::Text(text) => match file {
-            Some(file) => file_summary(file, &short(text)),
-            None => short(text).into(),
+            Some(file) => file_summary(file, &excerpt(text)),
+            None => excerpt(text).into(),
         },
         Content::Poll(poll) => {
             let text = format!("{} ({})", plain(poll.question), poll.options.join(" / "));
             poll_summary(&shorten(text, chars_max))
         }
-        Content::Forward { comment, .. } => forward_summary(&short(comment)),
+        Content::Forward { comment, .. } => forward_summary(&excerpt(comment)),
         Content::Call => call_summary(),
         Content::Alert { title, is_resolved } => {
             alert_summary(&shorten((*title).to_owned(), chars_max), *is_resolved)
@@ -72,12 +79,17 @@ fn alert_summary(title: &str, is_resolved: bool) -> Text {
     }
 }
 
-/// Makes a summary translatable again, after it has passed through a released field that holds only English.
+/// Makes a summary translatable again, given only its English. Some released fields, such as the
+/// text in a report, have no space for a translation code.
+///
+/// Only the summaries of polls, forwards and calls are recognized. Any other text stays
+/// untranslated.
 pub fn from_english(english: &str) -> Text {
-    // Rebuild each kind of summary from the text after the colon, and see which gives this English.
-    let rest = english.split_once(": ").map_or("", |(_, rest)| rest);
-    let mut candidates = [poll_summary(rest), forward_summary(rest), call_summary()].into_iter();
-    candidates.find(|summary| *summary == english).unwrap_or_else(|| english.into())
+    // Rebuild each kind of summary around the author's words, which follow the colon, and see which
+    // gives this English. A `Text` compares with a string by its English.
+    let words = english.split_once(": ").map_or("", |(_label, words)| words);
+    let candidates = [poll_summary(words), forward_summary(words), call_summary()];
+    candidates.into_iter().find(|summary| *summary == english).unwrap_or_else(|| english.into())
 }
 
 /// A text without its markup, and without the IDs in its links to messages.
@@ -85,10 +97,12 @@ pub fn plain(text: &str) -> String {
     let mut spans = markup::parse(text);
     for span in &mut spans {
         match span {
+            // `https://chat.example/#message/ROOM/AUTHOR/MID` becomes `https://chat.example/…`.
             TextSpan::Link(url) if message_link::parse(url).is_some() => {
                 let without_fragment = url.split('#').next().unwrap_or_default();
                 *url = format!("{without_fragment}…");
             }
+            // A target that is only a fragment leads to a message in this chat. Keep the label.
             TextSpan::LabelledLink { label, url } if url.starts_with('#') => {
                 *span = TextSpan::Text(TextSpan::plain_text(label));
             }
@@ -107,7 +121,8 @@ pub fn shorten(mut text: String, chars_max: usize) -> String {
     text
 }
 
-/// A name with the label of its kind of account.
+/// An author's name, followed by a label such as `(bot)` unless the account is an ordinary user's.
+/// `is_external` says whether the author is an external member, which is like a guest in Slack.
 pub fn labelled_name(account: AccountId, name: &str, is_external: bool) -> Text {
     let name = name.strip_suffix(WEBHOOK_SUFFIX).unwrap_or(name);
     if account.is_webhook() {
@@ -125,13 +140,15 @@ pub fn labelled_name(account: AccountId, name: &str, is_external: bool) -> Text 
 
 /// What a conversation is called.
 pub enum Title<'a> {
+    /// A room, with its name.
     Room(&'a str),
-    /// The known names of the other members. A group's own name is generated, and only serves as an
-    /// address.
+    /// A group conversation, with the known names of its other members. The group's own name is not
+    /// shown, because it is generated and only serves as an address.
     Group(Vec<String>),
 }
 
 impl Title<'_> {
+    /// The title as it is shown. A group's members are listed in alphabetical order.
     pub fn text(self) -> Text {
         match self {
             Self::Room(name) => name.into(),
@@ -151,14 +168,19 @@ impl Event {
         let details = self.details();
         let mut content = self.content()?;
         if let Content::Text(text) = &mut content {
-            // Leave out the prefix that selects the message's style, and the label of its file.
-            let unmarked = self.trailing_fields().manner.unmarked(text).unwrap_or(text);
-            *text = details.caption(unmarked);
+            // The stored text can start with the prefix of its style, such as `/me `, and with a
+            // label that describes its file. Leave out both.
+            let style = self.trailing_fields().manner;
+            let without_prefix = style.unmarked(text).unwrap_or(text);
+            *text = details.caption(without_prefix);
         }
         Some(summarize(&content, details.file.as_deref(), chars_max))
     }
 
-    /// A message's text as it was typed, or the summary of a message that was not typed. See [`from_english`].
+    /// A message's full text in English: the stored text of an ordinary message or an alert, and
+    /// the summary of a poll, a forward or a call. `None` if the event is not a message.
+    ///
+    /// [`from_english`] makes such a summary translatable again.
     #[doc(hidden)]
     pub fn readable_text(&self) -> Option<String> {
         Some(match self.content()? {

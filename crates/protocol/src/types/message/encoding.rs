@@ -1,6 +1,24 @@
-//! The bytes of messages, edits and updates. `docs/reference/protocol.md` describes them.
+//! Encodes and decodes messages, stored edits and [`MessageUpdate`]s. "The encoding of messages" in
+//! `docs/reference/protocol.md` lists their fields.
 //!
-//! Each format has added its fields where the one before stops reading. From format 7 on, a new field is an extension.
+//! Older programs must be able to read these bytes. So each data format has appended its new fields
+//! where the previous format stops reading, and a reader takes missing fields as empty. That is why
+//! some fields are encoded apart from their struct, in a *trailer* at the end. From format 7 on,
+//! every new field is one of the tagged [`Extensions`].
+//!
+//! The bytes of a message's event have these parts, in this order:
+//!
+//! ```text
+//! body               the `Msg` or `Direct`, with the text
+//! `TrailingFields`   mentions, access changes and style
+//! `MessageDetails`   only its salt, reply and annotations
+//! file               only if the message has one
+//! TAGS_START, tags   UTF-8 text that a gateway added for its own clients
+//! TAGS_END, `Attention`
+//! `MessageTrailer`
+//! ```
+//!
+//! Each of the last three parts is left out if it and all parts after it are empty.
 
 use std::mem::take;
 
@@ -18,23 +36,28 @@ use crate::types::mentioned::MentionedUsers;
 use crate::types::note::Notes;
 use crate::types::{to_bytes, trailing};
 
-/// Precedes the tags. No file starts with it, because a file's name is never empty.
+/// Precedes the tags. An encoded file never starts with this byte, because it starts with the
+/// length of its name, which is never empty.
 const TAGS_START: u8 = 0;
-/// Follows the tags. No UTF-8 text contains it.
+/// Follows the tags. No UTF-8 text contains this byte.
 const TAGS_END: u8 = 0xff;
 
-/// What follows the attention of a message.
+/// The last part of an encoded message, which follows its [`Attention`].
 #[derive(Default, PartialEq, Serialize, Deserialize)]
 struct MessageTrailer {
     mentioned: MentionedUsers,
     buttons: Vec<Button>,
+    /// The value of [`Attention::groups`].
     groups: Vec<GroupMention>,
+    /// The value of [`Annotations::notes`], or `None` if that is empty.
     notes: Option<Notes>,
+    // `trailing` yields an empty list if the bytes end before this field.
     #[serde(deserialize_with = "trailing", skip_serializing_if = "Extensions::is_empty")]
     extensions: Extensions,
 }
 
-/// What follows the annotation of an edit.
+/// The fields that follow the [`Annotation`] in a stored edit. They have the same meaning as in
+/// [`Edit`].
 #[doc(hidden)]
 #[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EditTrailer {
@@ -45,7 +68,10 @@ pub struct EditTrailer {
 }
 
 impl EditTrailer {
-    /// Its bytes. It leaves out the layout, and then the names, if it would otherwise take `space` bytes or more.
+    /// Encodes the trailer. An empty trailer has no bytes.
+    ///
+    /// If the result would take `space` bytes or more, an app's layout is left out. If that is not
+    /// enough, so are the mentioned users.
     pub fn encode(mut self, space: usize) -> Vec<u8> {
         if to_bytes(&self).len() >= space {
             self.extensions.remove_layout();
@@ -57,7 +83,8 @@ impl EditTrailer {
     }
 }
 
-/// What follows an update. All but the notes belong to its edit.
+/// The last part of an encoded update. `notes` belongs to the update's annotations, and the other
+/// fields belong to the [`Edit`] in those annotations.
 #[derive(Default, PartialEq, Serialize, Deserialize)]
 struct UpdateTrailer {
     mentioned: MentionedUsers,
@@ -67,6 +94,8 @@ struct UpdateTrailer {
     extensions: Extensions,
 }
 
+/// The form in which a [`MessageUpdate`] is serialized. The fields that older programs don't know
+/// are moved from `annotations` to `trailer`.
 #[derive(Serialize, Deserialize)]
 pub(super) struct EncodedUpdate {
     message: Identity,
@@ -108,13 +137,16 @@ impl From<EncodedUpdate> for MessageUpdate {
 }
 
 impl MessageDetails {
-    /// The bytes of a whole message: its body, followed by `besides` and these details.
+    /// Encodes a whole message: `body`, then `trailing_fields`, then these details.
     pub fn encode_after(&self, body: &Body, trailing_fields: &TrailingFields) -> Vec<u8> {
         let TrailingFields { mentions, access, manner } = trailing_fields;
-        // Serializing plain data into a vector cannot fail.
+        // Serializing `self` writes only the salt, reply and annotations. The other details are
+        // appended below. Serializing plain data into a vector cannot fail.
         let mut bytes = postcard::to_extend(&(mentions, access, manner, self), body.encode())
             .unwrap_or_default();
-        bytes.extend(self.file.iter().flat_map(to_bytes));
+        if let Some(file) = &self.file {
+            bytes.extend(to_bytes(file));
+        }
 
         let notes = self.annotations.as_ref().map(|annotations| annotations.notes.clone());
         let trailer = MessageTrailer {
@@ -124,29 +156,36 @@ impl MessageDetails {
             notes: notes.filter(|notes| !is_default(notes)),
             extensions: self.extensions.clone(),
         };
-        let has_trailer = !is_default(&trailer);
-        let has_attention = has_trailer || !is_default(&self.attention);
-        if has_attention || !self.tags.is_empty() {
+
+        // Even an empty part must be written if a later part is.
+        let writes_trailer = !is_default(&trailer);
+        let writes_attention = writes_trailer || !is_default(&self.attention);
+        let writes_tags = writes_attention || !self.tags.is_empty();
+        if writes_tags {
             bytes.push(TAGS_START);
             bytes.extend_from_slice(self.tags.as_bytes());
         }
-        if has_attention {
+        if writes_attention {
             bytes.push(TAGS_END);
             bytes.extend(to_bytes(&self.attention));
         }
-        if has_trailer {
+        if writes_trailer {
             bytes.extend(to_bytes(&trailer));
         }
         bytes
     }
 
-    /// Reads the tags, and all that follows them.
-    fn decode_additions(&mut self, bytes: &[u8]) {
+    /// Fills in the tags, the attention and the trailer's fields from the bytes after
+    /// [`TAGS_START`]. A missing or malformed part counts as empty.
+    fn fill_from_last_parts(&mut self, bytes: &[u8]) {
         let mut parts = bytes.splitn(2, |byte| *byte == TAGS_END);
-        self.tags.push_str(str::from_utf8(parts.next().unwrap_or_default()).unwrap_or_default());
-        let (attention, rest) =
-            postcard::take_from_bytes(parts.next().unwrap_or_default()).unwrap_or_default();
-        let trailer: MessageTrailer = postcard::from_bytes(rest).unwrap_or_default();
+        let tags = parts.next().unwrap_or_default();
+        let after_tags = parts.next().unwrap_or_default();
+        let (attention, after_attention) =
+            postcard::take_from_bytes(after_tags).unwrap_or_default();
+        let trailer: MessageTrailer = postcard::from_bytes(after_attention).unwrap_or_default();
+
+        self.tags.push_str(str::from_utf8(tags).unwrap_or_default());
         self.attention = Attention { groups: trailer.groups, ..attention };
         self.mentioned = trailer.mentioned;
         self.buttons = trailer.buttons;
@@ -158,8 +197,11 @@ impl MessageDetails {
 }
 
 impl Event {
-    /// A message's text and the bytes that follow its body.
+    /// A message's text, and the bytes that follow its `Msg` or `Direct`. `None` if the event is
+    /// malformed or not a message.
     fn text_and_rest(&self) -> Option<(&str, &[u8])> {
+        // The tuples mirror the fields of `Msg` and `Direct`, but borrow the strings. In both, the
+        // text is the last field.
         match self.kind {
             Msg::KIND => postcard::take_from_bytes::<(&str, &str)>(&self.body)
                 .map(|((_, text), rest)| (text, rest))
@@ -171,40 +213,54 @@ impl Event {
         }
     }
 
-    /// A message's text. `None` for other kinds.
+    /// A message's text. `None` for other kinds of events.
     pub fn text(&self) -> Option<&str> {
         self.text_and_rest().map(|(text, _)| text)
     }
 
-    /// The optional trailing fields of a message. Empty for other kinds.
+    /// The optional trailing fields of a message. They are empty for other kinds of events.
     pub fn trailing_fields(&self) -> TrailingFields {
         self.text_and_rest()
             .map_or_else(TrailingFields::default, |(_, rest)| TrailingFields::decode(rest))
     }
 
+    /// The released name of [`Self::trailing_fields`].
     #[doc(hidden)]
     pub fn besides(&self) -> TrailingFields {
         self.trailing_fields()
     }
 
-    /// What a message replies to, and its current state. Empty for other kinds.
+    /// Decodes a message's details, such as what it replies to, its file and its annotations. They
+    /// are empty for other kinds of events.
     pub fn details(&self) -> MessageDetails {
-        type Trailing = (Vec<AccountId>, Vec<EventId>, u32, MessageDetails);
+        // The three `TrailingFields` (mentions, access and style) are only read to get past them.
+        type FieldsAndDetails = (Vec<AccountId>, Vec<EventId>, u32, MessageDetails);
+
         let Some((text, rest)) = self.text_and_rest() else { return MessageDetails::default() };
         let ((.., mut details), mut rest) =
-            postcard::take_from_bytes::<Trailing>(rest).unwrap_or_default();
-        if rest.first().is_some_and(|first| *first != TAGS_START) {
-            (details.file, rest) = postcard::take_from_bytes(rest)
-                .map_or((None, &[][..]), |(file, rest)| (Some(file), rest));
+            postcard::take_from_bytes::<FieldsAndDetails>(rest).unwrap_or_default();
+
+        let has_file = rest.first().is_some_and(|first| *first != TAGS_START);
+        if has_file {
+            match postcard::take_from_bytes(rest) {
+                Ok((file, after_file)) => {
+                    details.file = Some(file);
+                    rest = after_file;
+                }
+                // The parts after a malformed file can't be found.
+                Err(_) => rest = &[],
+            }
         }
 
-        if let [TAGS_START, additions @ ..] = rest {
-            details.decode_additions(additions);
+        if let [TAGS_START, last_parts @ ..] = rest {
+            details.fill_from_last_parts(last_parts);
         }
 
-        let text = details.caption(text);
+        // An edited message already has the edit's text, mentions, buttons and extensions as its
+        // own. They are not encoded a second time in the edit, so copy them there.
+        let caption = details.caption(text);
         if let Some(Annotations { edit: Some(edit), .. }) = &mut details.annotations {
-            text.clone_into(&mut edit.text);
+            caption.clone_into(&mut edit.text);
             edit.mentioned.clone_from(&details.mentioned);
             edit.buttons.clone_from(&details.buttons);
             edit.extensions = details.extensions.content();
@@ -212,7 +268,8 @@ impl Event {
         details
     }
 
-    /// The edit that an annotation stores.
+    /// Decodes the edit that this event stores. `None` if the event is not an annotation that edits
+    /// a message.
     #[doc(hidden)]
     pub fn edit(&self) -> Option<Edit> {
         let value = self.change()?.value;
@@ -220,6 +277,9 @@ impl Event {
         let AnnotationKind::Edit { text, .. } = annotation.kind else { return None };
         let EditTrailer { mentioned, buttons, extensions } =
             postcard::from_bytes(rest).unwrap_or_default();
+
+        // The next part of an app's streamed answer, or an alert's new state, must not mark the
+        // message as edited. A time of 0 says so: see `Edit::edited_ms`.
         let is_automatic = extensions.is_streamed() || extensions.mark() == Some(Kind::Alert);
         let time_ms = if is_automatic { 0 } else { self.wall_ms };
         Some(Edit { mid: self.mid, time_ms, text, mentioned, buttons, extensions })
