@@ -1,8 +1,20 @@
-//! Parses message text into spans: links, names and code. User input always remains text and cannot
-//! affect what is displayed around it.
+//! Splits a message's text into [`Span`]s, which a front end displays in different styles: plain
+//! text, links, names and code. Other formatting, such as emphasis, is handled by `markup.rs`.
+//!
+//! For example, if the reader is ann, the text "ann: see www.example.org" has a [`Span::Me`], a
+//! [`Span::Text`] and a [`Span::Link`]. A [`MentionMatcher`] holds the names to look for, and the
+//! reader's *highlight words*, which count as mentions of them.
+//!
+//! The text comes from other users, so it is not trusted. No span contains characters that could
+//! affect what is displayed around it: see [`plain`]. Parsing takes linear time for any input.
+//!
+//! - `mentions.rs` finds the names and highlight words for one reader.
+//! - `highlights.rs` uses the same parser to find the highlight words of many users at once.
 
 mod mentions;
 mod highlights;
+
+use std::ops::Range;
 
 use super::strings::invisible::{is_invisible, is_layout_control};
 
@@ -16,12 +28,13 @@ use mentions::{Mentioned, word_continues};
 pub enum Span {
     /// Plain text.
     Text(String),
-    /// A web address as it was written, whole. It starts with `http://`, `https://` or `www.`; [`url_of`] gives the
-    /// URL to open.
+    /// A web address as it was written. It starts with `http://`, `https://` or `www.`. [`url_of`]
+    /// gives the URL to open.
     Link(String),
     /// Another user's name as written, including any leading `@`.
     Name(String),
-    /// The reader's own name or one of their highlight words, written in the same way.
+    /// The reader's own name or one of their highlight words, as written, including any leading
+    /// `@`.
     Me(String),
     /// Inline code, without its backticks.
     Code(String),
@@ -34,11 +47,11 @@ const WWW: &str = "www.";
 
 /// The URL that the text of a [`Span::Link`] leads to.
 pub fn url_of(link: &str) -> String {
-    if starts_with(link, WWW) { format!("https://{link}") } else { link.to_owned() }
+    if starts_with_ignoring_case(link, WWW) { format!("https://{link}") } else { link.to_owned() }
 }
 
 /// Whether the text starts with an ASCII prefix, in any case.
-fn starts_with(text: &str, prefix: &str) -> bool {
+fn starts_with_ignoring_case(text: &str, prefix: &str) -> bool {
     text.get(..prefix.len()).is_some_and(|start| start.eq_ignore_ascii_case(prefix))
 }
 
@@ -54,6 +67,7 @@ pub fn plain_of(spans: &[Span]) -> String {
     let mut is_after_block = false;
     for span in spans {
         let is_block = matches!(span, Span::Block(_));
+        // A code block is on lines of its own, but the spans lack the line breaks around it.
         if (is_block || is_after_block) && !plain.is_empty() {
             plain.push('\n');
         }
@@ -88,42 +102,56 @@ pub fn plain(text: &str) -> String {
 
 /// Parses a text into spans, in linear time for any input.
 pub fn spans(text: &str, matcher: &MentionMatcher) -> Vec<Span> {
-    read(text, matcher).0
+    let (spans, _steps) = spans_and_steps(text, matcher);
+    spans
 }
 
-/// The spans, and how many characters were examined to find them.
-fn read(text: &str, matcher: &MentionMatcher) -> (Vec<Span>, usize) {
+/// Parses a text, and returns its spans and the number of steps that this took. A *step* is one
+/// examined character. Tests use the number to check that parsing takes linear time.
+fn spans_and_steps(text: &str, matcher: &MentionMatcher) -> (Vec<Span>, usize) {
     let mut parser = SpanParser::of(text, matcher);
     parser.parse();
-    parser.push_text(&text[parser.consumed..]);
+    let after_last_span = &text[parser.consumed..];
+    parser.push_text(after_last_span);
     (parser.spans, parser.steps)
 }
 
 /// Finds names and highlight words in a text.
 trait Matcher {
-    /// Matches a whole word at the start of `text`, and returns its length and who is mentioned.
-    /// Adds the characters examined to `steps`.
+    /// Matches a whole name or word at the start of `text`, and returns its length in bytes and who
+    /// is mentioned. `None` if no such span starts there. Adds the number of examined characters to
+    /// `steps`.
     fn find(&mut self, text: &str, steps: &mut usize) -> Option<(usize, Mentioned)>;
 }
 
-/// The number of backticks that fence a code block. Fewer mark inline code.
-const FENCE: usize = 3;
+/// The fewest backticks in a *fence*, which opens or closes a code block. Fewer mark inline code.
+const FENCE_BACKTICKS: usize = 3;
 /// The characters that end a line.
-const BREAKS: [char; 3] = ['\n', '\u{2028}', '\u{2029}'];
+const LINE_BREAKS: [char; 3] = ['\n', '\u{2028}', '\u{2029}'];
 /// Characters that are not part of a URL when they come last, because they end a sentence or start
 /// something else.
-const TRAILING: [char; 14] =
+const TRAILING_PUNCTUATION: [char; 14] =
     ['.', ',', ';', ':', '!', '?', '\'', '’', '…', '*', '|', '(', '[', '{'];
+
+/// What the parser has found at one position of the text.
+enum Scanned {
+    /// A span starts there, and the text that it stands for ends at `end`.
+    Span { span: Span, end: usize },
+    /// The text from there up to `end` is plain.
+    PlainText { end: usize },
+}
 
 /// Scans a text from left to right, and tries to start a span at each character. All positions are
 /// byte offsets.
 struct SpanParser<'a, M> {
     text: &'a str,
     matcher: M,
+    /// The spans that have been found so far.
     spans: Vec<Span>,
-    /// The text up to this position is in the spans.
+    /// The text up to this position is in `spans`. Plain text after it is only added when the next
+    /// span is found.
     consumed: usize,
-    /// How many characters were examined. Tests use it to check that parsing takes linear time.
+    /// How many characters have been examined.
     steps: usize,
 }
 
@@ -132,28 +160,31 @@ impl<'a, M: Matcher> SpanParser<'a, M> {
         Self { text, matcher, spans: Vec::new(), consumed: 0, steps: 0 }
     }
 
-    /// Parses all spans except the trailing plain text.
+    /// Parses the text into `spans`, except for the plain text after the last span.
     fn parse(&mut self) {
         let text = self.text;
         let mut at = 0;
         while let Some(c) = text[at..].chars().next() {
             self.steps += 1;
-            let (end, span) = match c {
-                '`' => self.code(at),
-                _ => match self.link(at).or_else(|| self.name(at)) {
-                    Some((end, span)) => (end, Some(span)),
-                    None => (at + c.len_utf8(), None),
-                },
+            let scanned = if c == '`' {
+                self.scan_code(at)
+            } else {
+                let link_or_name = self.scan_link(at).or_else(|| self.scan_name(at));
+                link_or_name.unwrap_or(Scanned::PlainText { end: at + c.len_utf8() })
             };
-            at = match span {
-                Some(span) => self.push_span(span, at, end),
-                None => end,
-            };
+
+            match scanned {
+                Scanned::Span { span, end } => {
+                    self.push_span(span, at, end);
+                    at = self.consumed;
+                }
+                Scanned::PlainText { end } => at = end,
+            }
         }
     }
 
-    /// Adds the span at `from..to` and the plain text before it. Returns where to continue.
-    fn push_span(&mut self, span: Span, from: usize, to: usize) -> usize {
+    /// Adds the span at `from..to` and the plain text before it, and moves `consumed` past them.
+    fn push_span(&mut self, span: Span, from: usize, to: usize) {
         let text = self.text;
         let mut before = &text[self.consumed..from];
         self.consumed = to;
@@ -167,9 +198,9 @@ impl<'a, M: Matcher> SpanParser<'a, M> {
 
         self.push_text(before);
         self.spans.push(span);
-        self.consumed
     }
 
+    /// Sanitizes a text and adds it as a [`Span::Text`], unless nothing is left of it.
     fn push_text(&mut self, text: &str) {
         let text = plain(text);
         if !text.is_empty() {
@@ -177,64 +208,72 @@ impl<'a, M: Matcher> SpanParser<'a, M> {
         }
     }
 
-    /// Parses the code that starts at these backticks, and returns its end and its span. Unmatched
-    /// backticks and a blank block have no span, and remain plain text.
-    fn code(&mut self, at: usize) -> (usize, Option<Span>) {
+    /// Scans the code that starts with the backticks at `at`. Unmatched backticks and a blank block
+    /// remain plain text.
+    fn scan_code(&mut self, at: usize) -> Scanned {
         let text = self.text;
-        let opening = backticks(&text[at..]);
-        let from = at + opening;
-        let Some((length, closing)) = self.find_closing(&text[from..], opening) else {
-            return (from, None);
+        let opening_count = count_leading_backticks(&text[at..]);
+        let code_start = at + opening_count;
+        let after_opening = &text[code_start..];
+        let Some(closing) = self.find_closing(after_opening, opening_count) else {
+            return Scanned::PlainText { end: code_start };
         };
 
-        let end = from + length + closing;
-        let code = &text[from..from + length];
-        let span = if opening >= FENCE && code.contains('\n') {
+        let code = &after_opening[..closing.start];
+        let end = code_start + closing.end;
+        // Fences around a single line mark inline code.
+        let span = if opening_count >= FENCE_BACKTICKS && code.contains('\n') {
             let lines = block_content(code);
             if lines.trim().is_empty() {
-                return (end, None);
+                return Scanned::PlainText { end };
             }
             Span::Block(plain(lines))
         } else {
             Span::Code(plain(code))
         };
-        (end, Some(span))
+        Scanned::Span { span, end }
     }
 
-    /// Finds the backticks that close `opening` ones, and returns their position in `inner` and
-    /// their count.
+    /// Finds the backticks that close `opening_count` opening ones, and returns their range in
+    /// `after_opening`. `None` if the code is not closed.
     ///
-    /// A search fails at most once per line, or once per text for a fence, since nothing remains
-    /// that could start another.
-    fn find_closing(&mut self, inner: &str, opening: usize) -> Option<(usize, usize)> {
-        let is_inline = opening < FENCE;
+    /// A failed search reads the rest of the line, or for a fence the rest of the text. Parsing
+    /// still takes linear time, because the failure shows that no backticks follow there that could
+    /// start the same search again.
+    fn find_closing(&mut self, after_opening: &str, opening_count: usize) -> Option<Range<usize>> {
+        let is_inline = opening_count < FENCE_BACKTICKS;
         let mut at = 0;
         loop {
-            let offset = inner[at..].find(|c: char| c == '`' || (is_inline && BREAKS.contains(&c)));
-            self.steps += offset.unwrap_or(inner.len() - at) + 1;
+            let rest = &after_opening[at..];
+            let offset = rest.find(|c: char| c == '`' || (is_inline && LINE_BREAKS.contains(&c)));
+            self.steps += offset.unwrap_or(rest.len()) + 1;
             let start = at + offset?;
 
-            let closing = backticks(&inner[start..]);
-            if closing == 0 {
+            let count = count_leading_backticks(&after_opening[start..]);
+            if count == 0 {
                 // The search stopped at a line break, which inline code can't contain.
                 return None;
             }
-            // Any fence closes any other, but inline code needs as many backticks as opened it.
-            if closing.min(FENCE) == opening.min(FENCE) {
-                return Some((start, closing));
+            // Inline code needs as many backticks as opened it, but any fence closes any other.
+            let is_closing =
+                if is_inline { count == opening_count } else { count >= FENCE_BACKTICKS };
+            if is_closing {
+                return Some(start..start + count);
             }
 
-            self.steps += closing;
-            at = start + closing;
+            self.steps += count;
+            at = start + count;
         }
     }
 
-    /// Parses a URL that starts here and returns its end.
-    fn link(&mut self, at: usize) -> Option<(usize, Span)> {
+    /// Scans the link that starts at `at`. `None` if no link starts there.
+    fn scan_link(&mut self, at: usize) -> Option<Scanned> {
         let text = self.text;
         let (before, rest) = text.split_at(at);
-        let scheme =
-            ["https://", "http://", WWW].into_iter().find(|start| starts_with(rest, start))?;
+        // `www.` is treated like a scheme.
+        let scheme = ["https://", "http://", WWW]
+            .into_iter()
+            .find(|start| starts_with_ignoring_case(rest, start))?;
         let after_scheme = &rest[scheme.len()..];
 
         let is_inside_word = before.ends_with(|c: char| c.is_ascii_alphanumeric());
@@ -243,32 +282,42 @@ impl<'a, M: Matcher> SpanParser<'a, M> {
         if is_inside_word || !has_host {
             return None;
         }
-        if scheme == WWW && !self.is_domain(before, after_scheme) {
+        if scheme == WWW && !self.check_www_domain(before, after_scheme) {
             return None;
         }
 
-        let end = scheme.len() + self.url_length(after_scheme);
-        let link = rest[..end].trim_end_matches(TRAILING);
-        (link.len() > scheme.len()).then(|| (at + link.len(), Span::Link(link.to_owned())))
+        let length = scheme.len() + self.url_length(after_scheme);
+        let link = rest[..length].trim_end_matches(TRAILING_PUNCTUATION);
+        let is_only_scheme = link.len() <= scheme.len();
+        if is_only_scheme {
+            return None;
+        }
+        Some(Scanned::Span { span: Span::Link(link.to_owned()), end: at + link.len() })
     }
 
     /// How many bytes of the text after a scheme can belong to its URL, including any trailing
     /// punctuation.
     fn url_length(&mut self, after_scheme: &str) -> usize {
-        // The closing brackets that the URL still needs. Any others belong to the surrounding text.
-        let mut expected: Vec<char> = Vec::new();
+        // The closing brackets that the URL still needs, with the innermost last.
+        let mut expected_brackets: Vec<char> = Vec::new();
         let mut length = 0;
         for c in after_scheme.chars() {
             self.steps += 1;
-            let is_closing_bracket = matches!(c, ')' | ']' | '}');
-            if ends_link(c) || (is_closing_bracket && expected.pop() != Some(c)) {
+            if ends_link(c) {
                 break;
             }
 
             match c {
-                '(' => expected.push(')'),
-                '[' => expected.push(']'),
-                '{' => expected.push('}'),
+                '(' => expected_brackets.push(')'),
+                '[' => expected_brackets.push(']'),
+                '{' => expected_brackets.push('}'),
+                ')' | ']' | '}' => {
+                    // Any other closing bracket belongs to the surrounding text.
+                    let expected = expected_brackets.pop();
+                    if expected != Some(c) {
+                        break;
+                    }
+                }
                 _ => {}
             }
             length += c.len_utf8();
@@ -276,50 +325,54 @@ impl<'a, M: Matcher> SpanParser<'a, M> {
         length
     }
 
-    /// Whether a `www.` between `before` and `host` starts a domain name. Two more labels must
-    /// follow, and it must not be part of an email address, a path or a longer name.
-    fn is_domain(&mut self, before: &str, host: &str) -> bool {
+    /// Whether the `www.` between `before` and `after` starts a domain name. Two more labels must
+    /// follow, as in `www.example.org`, and it must not be part of an email address, a path or a
+    /// longer name. The examined characters are added to `steps`.
+    fn check_www_domain(&mut self, before: &str, after: &str) -> bool {
         if before.ends_with(['@', '/', '.', '-', '_']) {
             return false;
         }
-        let rest = host.trim_start_matches(|c: char| c.is_alphanumeric() || c == '-');
-        self.steps += host.len() - rest.len();
-        rest.strip_prefix('.').is_some_and(|next| next.starts_with(char::is_alphanumeric))
+        let after_label = after.trim_start_matches(|c: char| c.is_alphanumeric() || c == '-');
+        self.steps += after.len() - after_label.len();
+        after_label.strip_prefix('.').is_some_and(|next| next.starts_with(char::is_alphanumeric))
     }
 
-    /// Parses a name or highlight word that starts here and returns its end.
-    fn name(&mut self, at: usize) -> Option<(usize, Span)> {
+    /// Scans the name or highlight word that starts at `at`. `None` if none starts there.
+    fn scan_name(&mut self, at: usize) -> Option<Scanned> {
         let text = self.text;
         let (before, rest) = text.split_at(at);
         let first = rest.chars().next()?;
-        if word_continues(first, before.chars().rev()) {
+        let is_inside_word = word_continues(first, before.chars().rev());
+        if is_inside_word {
             return None;
         }
 
-        let from_name = rest.strip_prefix('@').unwrap_or(rest);
-        let (length, mentioned) = self.matcher.find(from_name, &mut self.steps)?;
-        let end = text.len() - from_name.len() + length;
+        // A leading `@` is part of the span, but not of the name to match.
+        let name_start = if first == '@' { at + 1 } else { at };
+        let (length, mentioned) = self.matcher.find(&text[name_start..], &mut self.steps)?;
+        let end = name_start + length;
         let name = plain(&text[at..end]);
         let span = match mentioned {
             Mentioned::Me => Span::Me(name),
             Mentioned::Somebody => Span::Name(name),
         };
-        Some((end, span))
+        Some(Scanned::Span { span, end })
     }
 }
 
-/// How many backticks the text begins with.
-fn backticks(text: &str) -> usize {
+fn count_leading_backticks(text: &str) -> usize {
     text.len() - text.trim_start_matches('`').len()
 }
 
-/// The language tags of code blocks. Any other word after the fence is part of the code.
+/// The language tags of code blocks, separated by spaces. Any other word after the opening fence is
+/// part of the code.
 const LANGUAGES: &str = "bash bat c c# c++ clojure console cpp cs csharp css csv dart diff dockerfile elixir erlang go \
     golang graphql haskell hcl html http ini java javascript js json jsonc jsx julia kotlin latex lua makefile markdown md \
     nginx nix ocaml perl php plaintext powershell protobuf ps1 py python r rb rs ruby rust scala scss sh shell sql swift tex \
     text toml ts tsx txt typescript xml yaml yml zig zsh";
 
-/// A code block without its language tag and the line breaks next to its fences.
+/// The lines of a code block, given all the text between its fences. The language tag and the line
+/// breaks next to the fences are removed.
 fn block_content(code: &str) -> &str {
     let lines = match code.split_once('\n') {
         Some((first_line, rest)) if is_blank_or_language(first_line) => rest,
@@ -333,10 +386,12 @@ fn is_blank_or_language(line: &str) -> bool {
     word.is_empty() || LANGUAGES.split(' ').any(|name| name.eq_ignore_ascii_case(word))
 }
 
+/// The text without one line break at its start, if it has one there.
 fn without_first_break(text: &str) -> &str {
     text.strip_prefix("\r\n").or_else(|| text.strip_prefix('\n')).unwrap_or(text)
 }
 
+/// The text without one line break at its end, if it has one there.
 fn without_last_break(text: &str) -> &str {
     text.strip_suffix("\r\n").or_else(|| text.strip_suffix('\n')).unwrap_or(text)
 }
@@ -356,14 +411,15 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn callers() -> MentionMatcher {
+    /// The reader is Ann, who has two highlight words. The last list has the names of other users.
+    fn matcher_for_ann() -> MentionMatcher {
         MentionMatcher::new("Ann", ["soup", "free beer"], ["bob", "王芳", "Νίκος", "free"])
     }
 
-    /// Renders spans as the first letter of their kind followed by their text in braces. Plain text
-    /// is unmarked.
-    fn seen(text: &str) -> String {
-        let seen = |span: &Span| match span {
+    /// Parses a text for Ann, and writes each span as the first letter of its kind followed by its
+    /// text in braces. Plain text is unmarked.
+    fn rendered(text: &str) -> String {
+        let render_span = |span: &Span| match span {
             Span::Text(text) => text.clone(),
             Span::Link(text) => format!("L{{{text}}}"),
             Span::Name(text) => format!("N{{{text}}}"),
@@ -371,7 +427,7 @@ mod tests {
             Span::Code(text) => format!("C{{{text}}}"),
             Span::Block(text) => format!("B{{{text}}}"),
         };
-        spans(text, &callers()).iter().map(seen).collect()
+        spans(text, &matcher_for_ann()).iter().map(render_span).collect()
     }
 
     #[test]
@@ -384,18 +440,18 @@ mod tests {
             ("http://[::1]:80/ http://x...", "L{http://[::1]:80/} L{http://x}..."),
             ("看https://x.cn/王芳，好", "看L{https://x.cn/王芳}，好"),
         ] {
-            assert_eq!(seen(text), expected);
+            assert_eq!(rendered(text), expected);
         }
     }
 
     #[test]
     fn a_www_address_is_a_link_that_opens_with_https() {
-        assert_eq!(seen("see www.example.org."), "see L{www.example.org}.");
-        assert_eq!(seen("(WWW.my-ship.org/a?b=1)"), "(L{WWW.my-ship.org/a?b=1})");
+        assert_eq!(rendered("see www.example.org."), "see L{www.example.org}.");
+        assert_eq!(rendered("(WWW.my-ship.org/a?b=1)"), "(L{WWW.my-ship.org/a?b=1})");
         for text in
             ["www.", "www.no", "www.no. Yes", "awww.so.cute", "x@www.x.org", "ftp://www.x.org"]
         {
-            assert_eq!(seen(text), text);
+            assert_eq!(rendered(text), text);
         }
         let urls = ["Www.x.org/a", "http://www.x.org"].map(url_of);
         assert_eq!(urls, ["https://Www.x.org/a", "http://www.x.org"]);
@@ -406,10 +462,10 @@ mod tests {
         for text in
             ["javascript:alert(1)", "xhttp://a", "http:// a", "https://.", "http://[", "ftp://a"]
         {
-            assert_eq!(seen(text), text);
+            assert_eq!(rendered(text), text);
         }
-        assert_eq!(seen("https://x.org\u{202e}gro.y"), "L{https://x.org}gro.y");
-        assert_eq!(seen("https://x.org\u{200b}.y.org"), "L{https://x.org}.y.org");
+        assert_eq!(rendered("https://x.org\u{202e}gro.y"), "L{https://x.org}gro.y");
+        assert_eq!(rendered("https://x.org\u{200b}.y.org"), "L{https://x.org}.y.org");
     }
 
     #[test]
@@ -420,17 +476,17 @@ mod tests {
             ("free beers, Free Beer", "N{free} beers, M{Free Beer}"),
             ("你好王芳在吗 ΝΊΚΟΣ", "你好N{王芳}在吗 N{ΝΊΚΟΣ}"),
         ] {
-            assert_eq!(seen(text), expected);
+            assert_eq!(rendered(text), expected);
         }
         for text in ["anna hann ann_ ann2", "ann-marie ann~2", "me@ann.org ann@x.org", "ann\u{301}"]
         {
-            assert_eq!(seen(text), text);
+            assert_eq!(rendered(text), text);
         }
     }
 
     #[test]
     fn only_own_name_and_highlight_words_mention_me() {
-        let mentions = |text| mentions_me(&spans(text, &callers()));
+        let mentions = |text| mentions_me(&spans(text, &matcher_for_ann()));
         assert!(mentions("hey ann") && mentions("SOUP!"));
         assert!(!mentions("hey bob") && !mentions("`ann`") && !mentions("https://x.org/ann"));
         assert!(!super::mentions_me(&spans("hey", &MentionMatcher::new("", [""], [" "]))));
@@ -454,17 +510,17 @@ mod tests {
             ("```\nsoup", "```\nM{soup}"),
             ("```\n\n``` soup ```", "```\n\n``` M{soup} ```"),
         ] {
-            assert_eq!(seen(text), expected);
+            assert_eq!(rendered(text), expected);
         }
     }
 
     #[test]
     fn code_block_drops_fences_and_language() {
         let text = "see:\r\n```rust\r\nlet a;\n\tb `c`\r\n```\r\nthanks";
-        assert_eq!(seen(text), "see:B{let a;\n    b `c`}thanks");
-        assert_eq!(plain_of(&spans(text, &callers())), "see:\nlet a;\n    b `c`\nthanks");
-        assert_eq!(seen("```let a;\nb```"), "B{let a;\nb}");
-        assert_eq!(seen("```SELECT\nb```"), "B{SELECT\nb}");
+        assert_eq!(rendered(text), "see:B{let a;\n    b `c`}thanks");
+        assert_eq!(plain_of(&spans(text, &matcher_for_ann())), "see:\nlet a;\n    b `c`\nthanks");
+        assert_eq!(rendered("```let a;\nb```"), "B{let a;\nb}");
+        assert_eq!(rendered("```SELECT\nb```"), "B{SELECT\nb}");
     }
 
     #[test]
@@ -483,9 +539,9 @@ mod tests {
             text in "(ann|@bob|free |https://|http://x|[a-z().,<>\r\n\t\u{202e}\u{200b}-]|\\PC){0,40}",
         ) {
             let text = text.replace('`', "'");
-            let shown = plain_of(&spans(&text, &callers()));
-            let whole = plain(&text);
-            prop_assert_eq!(&shown, &whole);
+            let shown = plain_of(&spans(&text, &matcher_for_ann()));
+            let sanitized = plain(&text);
+            prop_assert_eq!(&shown, &sanitized);
             let visible = |text: &str| {
                 text.chars().filter(|c| !is_invisible(*c) && *c != '\u{fffd}').collect::<String>()
             };
@@ -494,20 +550,20 @@ mod tests {
 
         #[test]
         fn parsing_takes_linear_time(
-            begin in "[`ahn:/. (\n]{0,8}",
-            again in "(`|``|```|ann|http://|www\\.|free|[ (@.\n-]|\\PC){1,6}",
+            start in "[`ahn:/. (\n]{0,8}",
+            repeated in "(`|``|```|ann|http://|www\\.|free|[ (@.\n-]|\\PC){1,6}",
         ) {
-            let text = begin + &again.repeat(200);
-            let (_, steps) = read(&text, &callers());
+            let text = start + &repeated.repeat(200);
+            let (_, steps) = spans_and_steps(&text, &matcher_for_ann());
             prop_assert!(steps <= 20 * text.len(), "{} steps for {} bytes", steps, text.len());
         }
     }
 
-    /// The bound above is meaningless unless steps are counted.
+    /// The bound in `parsing_takes_linear_time` is meaningless unless steps are counted.
     #[test]
     fn each_examined_character_is_a_step() {
-        let steps = |text| read(text, &MentionMatcher::new("ann", [], [])).1;
-        // Each is counted once as a possible start and once within the match.
+        let steps = |text| spans_and_steps(text, &MentionMatcher::new("ann", [], [])).1;
+        // A span takes one step for its start, and one for each character of `ann` or `a.b`.
         assert_eq!(["", "ann", "http://a.b"].map(steps), [0, 1 + 3, 1 + 3]);
         // Unclosed backticks, followed by a letter and another backtick.
         assert_eq!(steps("``a`"), 10);
