@@ -1,8 +1,17 @@
-//! The roster: the versioned list of a cluster's servers. See `docs/internals/membership.md`.
+//! The roster, which is the numbered list of a cluster's servers, and the types that servers use to
+//! agree on it. `docs/internals/membership.md` describes the design.
 //!
-//! Some of the members are *voters*, which decide each new roster with Paxos. A member is
-//! identified by its *disk*: the ID of its data directory. This file also has the join links that
-//! admit new servers, and the key that signs rosters and links.
+//! - A [`Roster`] lists the [`Member`]s. A member is identified by its *disk*: the ID of its data
+//!   directory. Its *generation* is a number in its certificate, which is higher for later members.
+//! - Some members are *voters*. They decide each next roster with Paxos ([`Ballot`], [`Vote`]).
+//! - If a majority of the voters is lost for ever, an operator appoints a new roster in a
+//!   *recovery*. That starts a new [`Era`], and so does a *restore* from a backup.
+//! - A [`ClusterView`] is a roster together with what can change without a vote: the members'
+//!   addresses and sites. Servers send it to each other as a [`SignedRoster`], and keep it on disk
+//!   in a [`StoredRoster`].
+//! - A new server is admitted with a *join link*, which contains a [`JoinTicket`].
+//!
+//! Rosters and join links are signed with the cluster's [`RosterKey`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -23,39 +32,48 @@ pub const MEMBERS_MAX: usize = 64;
 pub const VOTERS_MAX: usize = 7;
 
 /// A series of rosters in which each was decided by the voters of the one before. Only a recovery
-/// starts a new era.
+/// or a restore starts a new era.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Era {
-    /// Orders the eras. A recovery adds one, and a restore from a backup derives it from the time.
+    /// Orders the eras. A recovery adds one to it. A restore raises it above the number of seconds
+    /// since the start of 2020.
     pub counter: u32,
-    /// Random, to tell independent recoveries apart. 0 in the first era.
+    /// A random number that tells the eras of independent recoveries apart. It is 0 in the first
+    /// era.
     pub id: u64,
 }
 
 impl Era {
-    /// A restore counts seconds from the start of 2020.
-    const EPOCH_MS: u64 = 1_577_836_800_000;
-    /// Recoveries alone never reach this counter.
-    const RESTORED_FROM: u32 = 1 << 20;
+    /// The time from which a restore counts seconds, in Unix milliseconds.
+    const START_OF_2020_MS: u64 = 1_577_836_800_000;
+    /// Recoveries alone never reach this counter, so a counter from here on proves a restore.
+    const RESTORED_COUNTER_MIN: u32 = 1 << 20;
 
-    /// The era that a restore from this one starts. A backup doesn't know the later eras, and reusing one would split
-    /// the cluster silently.
+    /// The era that starts when a backup from this era is restored at `now_ms`. `id` must be
+    /// random.
+    ///
+    /// The backup doesn't know which eras came after it, and reusing one of their counters would
+    /// split the cluster silently. So the new counter comes from the clock.
     #[must_use]
     pub fn restored(self, now_ms: u64, id: u64) -> Self {
-        let seconds =
-            u32::try_from(now_ms.saturating_sub(Self::EPOCH_MS) / 1000).unwrap_or(u32::MAX);
+        let since_2020_ms = now_ms.saturating_sub(Self::START_OF_2020_MS);
+        let seconds = u32::try_from(since_2020_ms / 1000).unwrap_or(u32::MAX);
         Self { counter: self.counter.max(seconds).saturating_add(1), id }
     }
 
-    /// When the cluster was last restored, in Unix milliseconds, or a few seconds later.
+    /// When the cluster was last restored, in Unix milliseconds. `None` if it never was.
+    ///
+    /// The time is read back from the counter, so it can be a few seconds late: the restore and
+    /// each later recovery have added one.
     pub fn restored_ms(self) -> Option<u64> {
-        if self.counter < Self::RESTORED_FROM {
+        if self.counter < Self::RESTORED_COUNTER_MIN {
             return None;
         }
-        Some(Self::EPOCH_MS + u64::from(self.counter) * 1000)
+        Some(Self::START_OF_2020_MS + u64::from(self.counter) * 1000)
     }
 
-    /// Each era has its own range of generations, above all those of earlier eras.
+    /// The lowest generation of this era. Each era has its own range of generations, above all
+    /// those of earlier eras.
     pub fn first_generation(self) -> Generation {
         u64::from(self.counter) << 32
     }
@@ -64,52 +82,56 @@ impl Era {
 /// Identifies a roster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RosterId {
-    /// Its era.
+    /// The roster's era.
     pub era: Era,
-    /// Its number, from 1.
+    /// The roster's number within its era, from 1. A [provisional](Self::is_provisional) roster has
+    /// 0.
     pub number: u64,
 }
 
 impl RosterId {
-    /// Whether this roster replaces the other.
+    /// Whether this roster is newer than `other`, and so replaces it. The era counts before the
+    /// number.
     pub fn is_after(self, other: Self) -> bool {
         (self.era.counter, self.number) > (other.era.counter, other.number)
     }
 
-    /// Whether the roster was not decided by voters. A site that was restored from a backup has
-    /// such a roster until the cluster admits its new disk.
+    /// Whether the roster is a stand-in that no voters decided. For example, a server at a
+    /// [site](super::site) that was restored from a backup has such a roster until the cluster
+    /// admits its new disk.
     pub const fn is_provisional(self) -> bool {
         self.number == 0
     }
 }
 
-/// How far a server is in or out of the cluster.
+/// Whether a member is joining the cluster, is fully part of it, or is leaving it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Stage {
-    /// It is fetching the cluster's data, and accepts no clients.
+    /// The server is fetching the cluster's data, and accepts no clients.
     Joining,
-    /// It serves clients.
+    /// The server serves clients.
     Full,
-    /// It is handing over its clients and data.
+    /// The server is handing over its clients and data to the other members.
     Leaving,
 }
 
-/// A server in a roster. A member is a disk: a server that loses its data has to join again.
+/// A server in a roster. It is identified by its disk, so a server that loses its data has to join
+/// again.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Member {
-    /// Its name, which a later member may reuse.
+    /// The server's name, which a later member may reuse.
     pub name: ServerName,
-    /// The generation of its certificate.
+    /// The generation in the server's certificate.
     pub generation: Generation,
-    /// Its disk.
+    /// The ID of the server's data directory.
     pub disk: ServerId,
-    /// Its stage.
+    /// Whether the server is joining, a full member or leaving.
     pub stage: Stage,
-    /// Its host:port when it joined. [`ClusterView::address`] gives the current one.
+    /// The server's `host:port` when it joined. [`ClusterView::address`] gives the current one.
     pub first_address: String,
 }
 
-/// One use of a join link.
+/// The record that a join link has admitted one server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LinkUse {
     /// The link's [`JoinTicket::id`].
@@ -121,27 +143,31 @@ pub struct LinkUse {
 /// The servers of a cluster, as its voters decided.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Roster {
-    /// Its era and number.
+    /// The roster's era and number.
     pub id: RosterId,
     /// The servers, in the order in which they joined.
     pub members: Vec<Member>,
-    /// The servers that decide the next roster, and whose disks count.
+    /// The servers that decide the next roster. An event is replicated once a majority of them have
+    /// it on disk.
     pub voters: BTreeSet<ServerName>,
-    /// The voters after the change that is open, if one is. Their disks count too.
+    /// While the voters are being changed, those that will vote afterwards. An event then needs a
+    /// majority of these too. `None` at all other times.
     pub next_voters: Option<BTreeSet<ServerName>>,
-    /// The highest generation that any member has had. A server with this or a lower one that is
-    /// not a member has been removed.
+    /// The highest generation that any member has had. A server that is not a member has been
+    /// removed if its generation is at most this.
     pub generation: Generation,
-    /// One DNS name for all servers.
+    /// One DNS name with the addresses of all servers, if the cluster has one.
     pub public_name: Option<String>,
-    /// Only join links of this epoch are valid.
+    /// A counter that is raised to revoke all join links. Only links that carry its current value
+    /// are valid.
     pub link_epoch: u32,
-    /// The uses of join links that expired recently or not yet.
+    /// The uses of those join links that are still valid or have expired only recently.
     pub link_uses: Vec<LinkUse>,
 }
 
 impl Roster {
-    /// Roster 1 of a new or adopted cluster. As in a fixed list, the first members are the voters.
+    /// Creates roster 1, for a new cluster or for one that had a fixed list of servers in
+    /// `server.toml` until now. As in such a list, the first members are the voters.
     pub fn first(members: Vec<Member>, public_name: Option<String>) -> Self {
         Self {
             id: RosterId { era: Era::default(), number: 1 },
@@ -160,13 +186,18 @@ impl Roster {
         self.members.iter().find(|member| member.disk == disk)
     }
 
-    /// The member that a key of [`ClusterView::addresses`] is about.
+    /// The member that an entry of [`ClusterView::addresses`] belongs to, given the entry's key.
     #[doc(hidden)]
     pub fn member_with_key(&self, key: ServerId) -> Option<&Member> {
-        [key, site_key(key), client_key(key)].into_iter().find_map(|disk| self.member(disk))
+        // The key is a disk, or was derived from one by `site_key` or `client_key`. Each of these
+        // functions is its own inverse.
+        let possible_disks = [key, site_key(key), client_key(key)];
+        possible_disks.into_iter().find_map(|disk| self.member(disk))
     }
 
-    /// Whether neither roster may replace the other, although they differ.
+    /// Whether the two rosters conflict, so that neither may replace the other. Either they come
+    /// from independent recoveries that reached the same era counter, or they have the same ID but
+    /// different contents. Provisional rosters with the same ID may differ.
     pub fn contradicts(&self, other: &Self) -> bool {
         let era = self.id.era;
         let other_era = other.id.era;
@@ -187,39 +218,48 @@ impl Roster {
         self.member(disk).is_some_and(|member| self.voters.contains(&member.name))
     }
 
-    /// Whether `counts` is true for the disks of more than half of `voters`.
+    /// Whether more than half of `voters` have a disk for which `is_counted` returns `true`.
     pub fn has_majority(
         &self,
         voters: &BTreeSet<ServerName>,
-        counts: impl Fn(ServerId) -> bool,
+        is_counted: impl Fn(ServerId) -> bool,
     ) -> bool {
-        let counted = |member: &&Member| voters.contains(&member.name) && counts(member.disk);
-        self.members.iter().filter(counted).count() * 2 > voters.len()
+        let voting_members = self.members.iter().filter(|member| voters.contains(&member.name));
+        let count = voting_members.filter(|member| is_counted(member.disk)).count();
+        count * 2 > voters.len()
     }
 }
 
-/// A corrected address. It needs no vote: the highest version wins.
+/// An entry of [`ClusterView::addresses`], such as a member's new address. Changing an entry needs
+/// no vote: of two entries with the same key, the one with the higher version wins.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Address {
-    /// At least the cluster time of the correction, in Unix milliseconds.
+    /// The cluster time of the change in Unix milliseconds, or more if that is needed to exceed the
+    /// previous version.
     pub version: u64,
-    /// host:port.
+    /// An address as `host:port`. In the entry for a member's site, this text describes the site
+    /// instead.
     pub addr: String,
 }
 
-/// The key under which [`ClusterView::addresses`] holds a disk's address for clients. Applied to
-/// such a key, this returns the disk. Servers before 0.4.0 drop the entry.
+/// The key under which [`ClusterView::addresses`] holds a disk's address for clients: the disk's ID
+/// with its low 64 bits flipped. Applied to such a key, this returns the disk. Servers before 0.4.0
+/// drop the entry.
 #[doc(hidden)]
 pub const fn client_key(disk: ServerId) -> ServerId {
-    ServerId::new(disk.bits() ^ u64::MAX as u128)
+    ServerId::new(disk.bits() ^ (u64::MAX as u128))
 }
 
-/// A roster with the current addresses of its members.
+/// A roster with the current addresses and sites of its members.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClusterView {
     /// The roster.
     pub roster: Arc<Roster>,
-    /// The addresses that changed after their members joined, and the members' [sites](Self::site).
+    /// Up to three entries for each member:
+    ///
+    /// - under its disk, its address, if that has changed since it joined
+    /// - under `client_key(disk)`, a separate address for clients, or an empty text for none
+    /// - under `site_key(disk)`, its [site](Self::site)
     pub addresses: BTreeMap<ServerId, Address>,
 }
 
@@ -229,12 +269,13 @@ impl ClusterView {
         Self { roster: Arc::new(roster), addresses: BTreeMap::new() }
     }
 
-    /// A member's host:port.
+    /// A member's current `host:port`.
     pub fn address<'a>(&'a self, member: &'a Member) -> &'a str {
         self.addresses.get(&member.disk).map_or(&member.first_address, |address| &address.addr)
     }
 
-    /// Where clients reach a member: its own address, unless it has another one for them.
+    /// The `host:port` at which clients reach a member. That is [`Self::address`], unless the
+    /// member has a separate address for clients.
     pub fn client_address<'a>(&'a self, member: &'a Member) -> &'a str {
         match self.addresses.get(&client_key(member.disk)) {
             Some(for_clients) if !for_clients.addr.is_empty() => &for_clients.addr,
@@ -242,14 +283,17 @@ impl ClusterView {
         }
     }
 
-    /// Takes whatever is newer in another view: its roster, and each address.
+    /// Copies whatever is newer in another view: its roster, and each entry of its `addresses`.
+    /// Entries of servers that are not in the resulting roster are dropped.
     pub fn merge(&mut self, other: &Self) {
         if other.roster.id.is_after(self.roster.id) {
             self.roster = other.roster.clone();
         }
 
         for (key, address) in &other.addresses {
-            if self.addresses.get(key) < Some(address) {
+            // Entries compare by version, and then by text.
+            let is_newer = self.addresses.get(key).is_none_or(|known| known < address);
+            if is_newer {
                 self.addresses.insert(*key, address.clone());
             }
         }
@@ -258,16 +302,21 @@ impl ClusterView {
 
     /// The names and addresses of all members.
     pub fn servers(&self) -> Vec<ServerAddr> {
-        let server = |member: &Member| ServerAddr {
-            name: member.name.clone(),
-            addr: self.address(member).to_owned(),
-        };
-        self.roster.members.iter().map(server).collect()
+        self.roster
+            .members
+            .iter()
+            .map(|member| ServerAddr {
+                name: member.name.clone(),
+                addr: self.address(member).to_owned(),
+            })
+            .collect()
     }
 }
 
-/// Signs rosters and join links. It is derived from the authority's key, which every member has,
-/// so a MAC proves as much as a public-key signature would.
+/// The symmetric key that signs rosters and join links.
+///
+/// It is derived from the private key of the cluster's certificate authority. Every member has that
+/// key, so a MAC proves as much as a public-key signature would.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RosterKey([u8; 32]);
 
@@ -277,7 +326,8 @@ impl RosterKey {
         Self(blake3::derive_key("chatty 4 roster", authority_key))
     }
 
-    /// Signs a value. The result is a `blake3::Hash`, because those compare in constant time.
+    /// Signs a value. `purpose` is signed too, so that a signature for one use is invalid for
+    /// another. The result is a `blake3::Hash`, because those compare in constant time.
     fn mac(&self, purpose: &str, value: &impl Serialize) -> blake3::Hash {
         blake3::keyed_hash(&self.0, &to_bytes(&(purpose, value)))
     }
@@ -289,7 +339,7 @@ impl fmt::Debug for RosterKey {
     }
 }
 
-/// What a server says about the roster on its disk.
+/// The signed form in which a server sends its stored [`ClusterView`] to a peer.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SignedRoster {
     /// The roster and the addresses.
@@ -300,13 +350,13 @@ pub struct SignedRoster {
 }
 
 impl SignedRoster {
-    /// The signature names the sender, so that no other server can replay it.
+    /// Signs a view. The signature also covers `sender`, so that no other server can replay it.
     pub fn new(key: &RosterKey, sender: ServerId, view: ClusterView, is_healthy: bool) -> Self {
         let signature = key.mac("roster", &(sender, &view, is_healthy)).into();
         Self { view, is_healthy, signature }
     }
 
-    /// Whether `sender` signed it with this key.
+    /// Whether `sender` signed this roster with `key`.
     pub fn is_signed(&self, key: &RosterKey, sender: ServerId) -> bool {
         key.mac("roster", &(sender, &self.view, self.is_healthy)) == self.signature
     }
@@ -315,18 +365,18 @@ impl SignedRoster {
 /// The content of a join link. It is signed, so any server accepts it without having seen it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct JoinTicket {
-    /// Random.
+    /// A random number that identifies the link.
     pub id: u64,
-    /// The [`Roster::link_epoch`] when it was made.
+    /// The [`Roster::link_epoch`] at the time when the link was made.
     pub epoch: u32,
-    /// When it expires in cluster time, in Unix milliseconds.
+    /// The cluster time at which the link expires, in Unix milliseconds.
     pub expires_ms: u64,
-    /// How many servers it admits.
+    /// How many servers the link admits.
     pub places: u8,
 }
 
 impl JoinTicket {
-    /// Checks that the link still admits a server at this cluster time.
+    /// Checks that the link still admits a server at the cluster time `now_ms`.
     ///
     /// # Errors
     /// The link was revoked, has expired or is used up. The error says how to get a new one.
@@ -344,7 +394,7 @@ impl JoinTicket {
         Err(format!("this join link {reason}; get a new one with `chatty-server invite`"))
     }
 
-    /// The secret part of the link.
+    /// Encodes the ticket and its signature. The result is the secret part of the link.
     pub fn seal(&self, key: &RosterKey) -> Vec<u8> {
         to_bytes(&(self, key.mac("join", self).as_bytes()))
     }
@@ -361,32 +411,33 @@ impl JoinTicket {
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Ballot {
-    /// Raised for every attempt.
+    /// The number of the attempt. A proposer raises it each time.
     pub round: u64,
-    /// The run that proposes.
+    /// The run of the server that proposes. It orders ballots of the same round.
     pub proposer: Origin,
 }
 
 /// A voter's Paxos state for the next roster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Vote {
-    /// Lower ballots are rejected.
+    /// The highest ballot that the voter has promised to follow. It rejects lower ones.
     pub promised: Ballot,
-    /// The last proposal that was accepted.
+    /// The last proposed roster that the voter has accepted, with the ballot of that proposal.
     pub accepted: Option<(Ballot, Arc<Roster>)>,
 }
 
-/// What a member stores outside its database, because a repair discards the database.
+/// A member's persistent state about the roster. It is stored outside the database, because a
+/// repair discards the database.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StoredRoster {
-    /// The cluster's key for rosters.
+    /// The cluster's key for rosters and join links.
     pub key: RosterKey,
     /// The newest roster that this server knows.
     pub view: ClusterView,
-    /// The last era that this server entered as a member. It follows the roster's era once the
-    /// database has been reset for that era.
+    /// The last era that this server entered as a member. When the server learns of a new era, this
+    /// lags behind the era in `view` until the server's database has been reset for the new one.
     pub member_era: Era,
-    /// Its vote on the next roster.
+    /// This server's vote on the next roster.
     pub vote: Vote,
 }
 
@@ -396,7 +447,7 @@ impl StoredRoster {
         Self { key, member_era: view.roster.id.era, view, vote: Vote::default() }
     }
 
-    /// This state with whatever is newer in another view.
+    /// Returns a copy of this state that also has whatever is newer in another view.
     #[must_use]
     pub fn merged(&self, other: &ClusterView) -> Self {
         let mut state = self.clone();
@@ -417,12 +468,13 @@ mod tests {
     fn restore_outranks_the_eras_that_its_backup_does_not_know() {
         let backup = Era::default();
         let now_ms = 1_800_000_000_000;
-        let first = backup.restored(now_ms, 1);
-        let recovered = Era { counter: first.counter + 1, id: 2 };
+        let restored = backup.restored(now_ms, 1);
+        let recovered = Era { counter: restored.counter + 1, id: 2 };
+        // The same backup is restored again a minute later. It knows neither of those two eras.
         assert!(
             backup.restored(now_ms + 60_000, 3).first_generation()
                 > recovered.first_generation() + 1000
         );
-        assert_eq!([backup, first].map(Era::restored_ms), [None, Some(now_ms + 1000)]);
+        assert_eq!([backup, restored].map(Era::restored_ms), [None, Some(now_ms + 1000)]);
     }
 }

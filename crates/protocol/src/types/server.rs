@@ -1,4 +1,5 @@
-//! A server as its peers and clients see it: its address, state and reachability.
+//! Describes a server to its peers and clients: where it listens ([`ServerAddr`]), what it can do
+//! at the moment ([`ServerState`]), and whether another server can reach it ([`LinkState`]).
 
 use std::fmt;
 
@@ -11,22 +12,24 @@ use crate::types::id::ServerName;
 pub struct ServerAddr {
     /// The server's name.
     pub name: ServerName,
-    /// host:port.
+    /// The server's address, as `host:port`.
     pub addr: String,
 }
 
 /// What a server can do now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ServerState {
-    /// Fully operational.
+    /// The server is fully operational.
     Ready,
-    /// Far behind. It accepts no clients until it has nearly caught up.
+    /// The server lacks many of its peers' events. It accepts no clients until it has nearly caught
+    /// up.
     CatchingUp,
-    /// Its clock is wrong. It serves reads and replicates, but rejects writes.
+    /// The server's clock is wrong. It serves reads and replicates, but rejects writes.
     Fenced,
-    /// It was asked to stop.
+    /// The server was asked to stop.
     Stopping,
-    /// Its disk rejects writes, or its run is duplicated on another host. It serves what it has.
+    /// The server can't write, because its disk rejects writes, or because a copy of the running
+    /// server on another host writes to the same log. It still serves what it has.
     ReadOnly,
 }
 
@@ -42,14 +45,15 @@ impl fmt::Display for ServerState {
     }
 }
 
-/// Whether another server can be reached.
+/// The state of a server's *link*, which is its connection to one peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum LinkState {
-    /// Linked.
+    /// The link is open and working.
     Up,
-    /// Linked, but silent for longer than the suspicion time.
+    /// The link is open, but the peer has been silent for so long that the server no longer waits
+    /// for it.
     Suspect,
-    /// Not linked.
+    /// There is no link.
     Down,
 }
 
