@@ -1,14 +1,15 @@
-//! Password normalisation: the same password typed on two keyboards must give the same hash.
+//! Normalises passwords, because the same password typed on two keyboards must give the same hash.
 //!
-//! This applies the mappings of the `OpaqueString` profile (RFC 8265, section 4.2): non-ASCII spaces become U+0020, and
-//! the result is put in NFC. Case and width are kept, and so are leading and trailing spaces. The profile's list of
-//! disallowed characters is not enforced, because existing passwords may contain them.
+//! The mappings are those of the `OpaqueString` profile (RFC 8265, section 4.2): non-ASCII spaces
+//! become U+0020, and the result is put in NFC, the Unicode form with composed accents. Case and
+//! width are kept, and so are leading and trailing spaces. The profile's list of disallowed
+//! characters is not enforced, because existing passwords may contain them.
 
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::secret::Secret;
 
-/// Whether a character is in the Unicode category Zs.
+/// Whether a character is a space separator (the Unicode category Zs).
 const fn is_space(c: char) -> bool {
     matches!(
         c,
@@ -19,16 +20,21 @@ const fn is_space(c: char) -> bool {
 
 /// Returns the form in which a new password is hashed.
 pub fn normalize(password: &Secret) -> Secret {
-    let mapped: String =
+    let with_ascii_spaces: String =
         password.reveal().chars().map(|c| if is_space(c) { ' ' } else { c }).collect();
-    Secret::new(mapped.as_str().nfc().collect::<String>())
+    Secret::new(with_ascii_spaces.as_str().nfc().collect::<String>())
 }
 
-/// Returns the distinct forms to compare with a stored hash, normalised first. Older hashes are of the password as it
-/// was typed then: most likely as it is typed now, or with decomposed accents. An ASCII password has one form.
+/// Returns the forms of a typed password to compare with a stored hash, without duplicates.
+///
+/// The normalised form comes first. The other two serve hashes from releases that did not
+/// normalise: such a password was most likely typed as it is now, or with decomposed accents. For
+/// an ASCII password, all three are the same.
 pub fn spellings(password: &Secret) -> Vec<Secret> {
     let mut forms = vec![normalize(password)];
-    for form in [password.clone(), Secret::new(password.reveal().nfd().collect::<String>())] {
+    let as_typed = password.clone();
+    let decomposed = Secret::new(password.reveal().nfd().collect::<String>());
+    for form in [as_typed, decomposed] {
         if !forms.contains(&form) {
             forms.push(form);
         }

@@ -1,7 +1,16 @@
-//! Web Push subscriptions and notifications, and the URLs that servers may send pushes to.
+//! The types of push notifications, which reach a user's device while chatty is not open on it.
 //!
-//! A subscription's endpoint is a URL that a user chose. Servers therefore accept only the browsers'
-//! push services and the hosts that the operator lists.
+//! With Web Push, a browser gives the server a [`Subscription`]. That has the browser's keys and an
+//! *endpoint*: a URL at the *push service* of the browser's maker, which forwards what is posted
+//! there. A user can also subscribe with a topic at an [`Ntfy`] server, which is stored as a
+//! `Subscription` too.
+//!
+//! The server's core decides whom to notify, and produces a [`Push`] for each subscription.
+//! `crates/services/src/push` sends it, and reports a [`PushOutcome`].
+//!
+//! An endpoint is a URL that a user chose, so it could make a server send requests to any host.
+//! [`Endpoint::parse`] therefore accepts only the browsers' push services, and the hosts that the
+//! operator lists in the [`PushSettings`].
 
 use std::time::Duration;
 
@@ -23,7 +32,8 @@ const UNCOMPRESSED_POINT: u8 = 4;
 const AUTH_BYTES: usize = 16;
 const HTTPS_PORT: u16 = 443;
 
-/// The push services of Chrome's stable channel, and of its others.
+/// The hosts of Google's push service: one for Chrome's stable channel, and one for its other
+/// channels.
 const GOOGLE_SERVICES: [&str; 2] = ["fcm.googleapis.com", "jmt17.google.com"];
 /// The push services of Chrome, Firefox, Safari and Edge. `*.` matches any subdomain.
 const BROWSER_SERVICES: [&str; 5] = [
@@ -34,7 +44,10 @@ const BROWSER_SERVICES: [&str; 5] = [
     "*.notify.windows.com",
 ];
 
-/// What a browser's `PushSubscription` contains.
+/// Where to send a user's pushes. The fields are those of a browser's `PushSubscription`.
+///
+/// An [`Ntfy`] subscription has no keys, and reuses their fields: `p256dh` holds a marker, and
+/// `auth` holds its encoded options.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Subscription {
@@ -48,15 +61,17 @@ pub struct Subscription {
     pub auth: Vec<u8>,
 }
 
-/// Where and how a user is paged through ntfy, a notification service with its own phone apps.
+/// A user's settings for urgent notifications through ntfy, a notification service with its own
+/// phone apps. A *topic* is a channel there that the user's phone listens to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct Ntfy {
     /// The topic's `https://` URL. Its host must be in the setting `push.extra_hosts`.
     pub url: Secret,
-    /// The access token, or empty.
+    /// The access token for the topic, or empty if it needs none.
     pub token: Secret,
-    /// Whether ntfy may get the text, if the setting `push.include_text` allows that too. Otherwise it gets only a link.
+    /// Whether ntfy may get the message's text, if the setting `push.include_text` allows that too.
+    /// Otherwise ntfy gets only a link.
     pub shows_text: bool,
     /// The user's language, such as `de-CH`.
     pub language: String,
@@ -76,22 +91,22 @@ impl Subscription {
         Self { endpoint, p256dh, auth }
     }
 
-    /// An ntfy subscription has no keys. Its `p256dh` holds this marker, and its `auth` holds its
-    /// encoded options.
-    const NTFY: &[u8] = b"ntfy";
+    /// The value of `p256dh` that marks an ntfy subscription.
+    const NTFY_MARKER: &[u8] = b"ntfy";
 
+    /// Encodes a user's ntfy settings as a subscription. [`Self::ntfy`] is the inverse.
     #[doc(hidden)]
     pub fn of_ntfy(ntfy: &Ntfy) -> Self {
         let options = super::to_bytes(&(&ntfy.token, ntfy.shows_text, &ntfy.language));
-        Self::new(ntfy.url.reveal().to_owned(), Self::NTFY.to_vec(), options)
+        Self::new(ntfy.url.reveal().to_owned(), Self::NTFY_MARKER.to_vec(), options)
     }
 
-    /// Whether it is an ntfy topic instead of a browser.
+    /// Whether this subscription is for an ntfy topic instead of a browser.
     pub fn is_ntfy(&self) -> bool {
-        self.p256dh == Self::NTFY
+        self.p256dh == Self::NTFY_MARKER
     }
 
-    /// Its topic and options, if it is an ntfy subscription.
+    /// Decodes the settings of an ntfy subscription. `None` for that of a browser.
     pub fn ntfy(&self) -> Option<Ntfy> {
         if !self.is_ntfy() {
             return None;
@@ -100,16 +115,20 @@ impl Subscription {
         Some(Ntfy::new(Secret::new(&self.endpoint), token, shows_text, language))
     }
 
+    /// The subscription's ID, which is the first eight bytes of its endpoint's hash.
     #[doc(hidden)]
     pub fn id(&self) -> SubscriptionId {
         SubscriptionId(first_eight(&blake3::hash(self.endpoint.as_bytes())))
     }
 
-    /// Whether its service is Google's, which throttles pushes that replace each other and drops a device's
-    /// whole queue at 100 others.
+    /// Whether the endpoint is at Google's push service, which needs special treatment.
+    ///
+    /// Other services let a push replace an earlier one that is still queued, but Google throttles
+    /// such pushes. It also drops a device's whole queue once that holds 100 ordinary pushes.
     pub fn is_at_google(&self) -> bool {
-        Endpoint::parse(&self.endpoint, &[])
-            .is_ok_and(|parsed| GOOGLE_SERVICES.contains(&parsed.authority.host.as_str()))
+        let no_extra_hosts = &[];
+        Endpoint::parse(&self.endpoint, no_extra_hosts)
+            .is_ok_and(|endpoint| GOOGLE_SERVICES.contains(&endpoint.authority.host.as_str()))
     }
 
     /// Whether the keys have the form that RFC 8291 requires.
@@ -136,37 +155,39 @@ pub struct SubscriptionId(#[doc(hidden)] pub u64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PushId(#[doc(hidden)] pub u64);
 
-/// A notification that the driver must send to a push service.
+/// One notification for one subscription, which the server must send to a push service.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Fields)]
 #[non_exhaustive]
 pub struct Push {
-    /// Identifies it when its result is reported.
+    /// Identifies this push when its [`PushOutcome`] is reported.
     pub id: PushId,
-    /// The recipient.
+    /// Where to send the push.
     pub subscription: Subscription,
-    /// The message.
+    /// The message that the push is about.
     pub message: Identity,
-    /// The room's name, the other members of a group conversation, or `None` for a direct message.
+    /// What the conversation is called: the room's name, or the names of the other members of a
+    /// group conversation. `None` for a direct message.
     pub room: Option<String>,
     /// The author's name.
     pub author: String,
     /// The English form of `summary`.
     pub text: String,
-    /// The message's file, whose label starts the text.
+    /// The message's file. If there is one, `text` starts with a label that describes it.
     pub file: Option<Box<Attachment>>,
     /// When the message was sent, in Unix milliseconds.
     pub time_ms: u64,
-    /// Whether it should wake the device.
+    /// Whether the push should wake the device.
     pub urgency: Urgency,
-    /// If the user must acknowledge the message: 0 for the message itself, and from 1 for its reminders.
+    /// For an urgent message, which is pushed again until the user acknowledges it: 0 for the first
+    /// push, 1 for the first repetition, and so on. `None` for other messages.
     pub urgent_round: Option<u8>,
-    /// Whether the user asked for it as a test, so that it has no message.
+    /// Whether the user asked for this push as a test. If so, it is not about a real message.
     pub is_test: bool,
-    /// Why it is sent, if not because the message is new.
+    /// Why the push is sent. `None` if the reason is that the message is new.
     pub occasion: Option<Occasion>,
-    /// Its author's name with any label, for translation.
+    /// The author's name with any label, such as `(bot)`, in a form that can be translated.
     pub author_label: Text,
-    /// What the notification says, for translation.
+    /// What the notification says, in a form that can be translated.
     pub summary: Text,
     /// Whether the message says that a call has started.
     pub is_call: bool,
@@ -174,13 +195,13 @@ pub struct Push {
     pub web_address: String,
 }
 
-/// A reason for a push that follows from the user's own plans.
+/// A reason for a push that follows from something that the user has scheduled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Occasion {
-    /// They asked to be reminded of the message.
+    /// The user asked to be reminded of the message.
     Reminder,
-    /// It is their scheduled message, and was not sent.
+    /// The user scheduled the message, and it could not be sent.
     NotSent,
 }
 
@@ -198,7 +219,7 @@ pub enum Urgency {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum PushOutcome {
-    /// The push service has accepted it.
+    /// The push service has accepted the push.
     Accepted,
     /// The subscription can never be used again.
     Gone,
@@ -206,7 +227,7 @@ pub enum PushOutcome {
     RetryAfter(Duration),
     /// The push service was unreachable or failed, so a later attempt may work.
     Failed,
-    /// Another attempt by this server would fail too.
+    /// The push failed in such a way that another attempt by this server would fail too.
     Rejected,
 }
 
@@ -214,7 +235,8 @@ pub enum PushOutcome {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct PushSettings {
-    /// The cluster's VAPID public key (RFC 8292): an uncompressed P-256 point.
+    /// The public key by which the cluster identifies itself to push services (VAPID, RFC 8292): an
+    /// uncompressed P-256 point.
     pub public_key: Vec<u8>,
     /// The push services that the operator allows besides those of the browsers.
     pub extra_hosts: Vec<Authority>,
@@ -227,7 +249,7 @@ impl PushSettings {
     }
 }
 
-/// A host and port.
+/// A host and port: the part of a URL that RFC 3986 calls its *authority*.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub struct Authority {
@@ -238,10 +260,11 @@ pub struct Authority {
 }
 
 impl Authority {
-    /// Parses `HOST` or `HOST:PORT`. It accepts no user name and no escapes, which URL parsers
-    /// disagree about.
+    /// Parses `HOST` or `HOST:PORT`. The default port is 443. Returns `None` for anything else,
+    /// including user names and percent escapes, which URL parsers disagree about.
     pub fn parse(text: &str) -> Option<Self> {
         let (host, port) = match text.split_once(':') {
+            // Parsing the number alone would also accept `+443`.
             Some((host, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => {
                 (host, port.parse().ok()?)
             }
@@ -254,19 +277,22 @@ impl Authority {
         Some(Self { host: host.to_ascii_lowercase(), port })
     }
 
+    /// Whether this is the HTTPS port of one of the [`BROWSER_SERVICES`].
     fn is_browser_service(&self) -> bool {
         self.port == HTTPS_PORT && BROWSER_SERVICES.iter().any(|service| self.host_matches(service))
     }
 
-    /// Whether the host matches an entry of [`BROWSER_SERVICES`].
+    /// Whether the host matches `service`, which is an entry of [`BROWSER_SERVICES`].
     fn host_matches(&self, service: &str) -> bool {
         match service.strip_prefix('*') {
+            // The suffix keeps its leading dot, so only subdomains match.
             Some(suffix) => self.host.ends_with(suffix),
             None => self.host == service,
         }
     }
 }
 
+/// Whether a text can be one of the parts between the dots of a host name.
 fn is_dns_label(label: &str) -> bool {
     !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
 }
@@ -280,7 +306,7 @@ impl std::fmt::Display for Authority {
     }
 }
 
-/// An endpoint that pushes may be sent to.
+/// A subscription's URL that has been parsed, and that pushes may be sent to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Endpoint {
@@ -288,7 +314,8 @@ pub struct Endpoint {
     pub authority: Authority,
     /// The path and query.
     pub path: String,
-    /// Whether the operator listed the service, so that it may have a private address.
+    /// Whether the service is one of the [`PushSettings::extra_hosts`]. Only such a service may
+    /// have an address on a private network.
     pub is_listed: bool,
 }
 
@@ -304,7 +331,7 @@ impl Endpoint {
         let path_start = rest.find('/').ok_or_else(invalid)?;
         let (authority, path) = rest.split_at(path_start);
         let authority = Authority::parse(authority).ok_or_else(invalid)?;
-        if !path.bytes().all(|byte| byte.is_ascii_graphic() && !b"#<>`\\\"".contains(&byte)) {
+        if !path.bytes().all(is_allowed_in_path) {
             return Err(invalid());
         }
 
@@ -317,6 +344,12 @@ impl Endpoint {
         }
         Ok(Self { authority, path: path.to_owned(), is_listed })
     }
+}
+
+/// Whether a byte may occur in an endpoint's path or query: visible ASCII, except `#`, which starts
+/// a fragment, and some characters that a URL must escape.
+fn is_allowed_in_path(byte: u8) -> bool {
+    byte.is_ascii_graphic() && !matches!(byte, b'#' | b'<' | b'>' | b'`' | b'\\' | b'"')
 }
 
 #[cfg(test)]

@@ -1,6 +1,10 @@
-//! Values that must never appear in a log: passwords and the secrets of links.
+//! [`Secret`] wraps a text that must never appear in a log, such as a password or the secret of a
+//! link. Its `Debug` output hides the text.
 //!
-//! A link's secret is bytes in a URL-safe, case-insensitive base-32 encoding.
+//! Secrets that chatty generates are bytes, written in base 32 so that they are safe in a URL and
+//! can be typed in either case. [`Secret::of`] encodes them, and [`Secret::bytes`] decodes them.
+//!
+//! This file also checks the length of new passwords.
 
 use std::fmt;
 
@@ -14,9 +18,12 @@ use crate::types::translatable::Text;
 pub const PASSWORD_CHARS_MIN: usize = 8;
 /// The maximum length of a password, in bytes.
 pub const PASSWORD_BYTES_MAX: usize = 1024;
+/// The alphabet of Crockford's base 32, which has no `i`, `l`, `o` or `u`.
 const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
+const BITS_PER_LETTER: u32 = 5;
 
-/// A password, the secret of a link, or a whole link. It is never shown in a log, an error or a dump.
+/// A password, the secret of a link, or a whole link. It is never shown in a log, an error or a
+/// dump.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct Secret(String);
 
@@ -29,20 +36,22 @@ impl Secret {
     /// Encodes bytes in base 32.
     pub fn of(bytes: &[u8]) -> Self {
         let mut text = String::new();
-        let mut held = 0_usize;
-        let mut bits = 0_u32;
+        // The lowest `pending_count` bits of `pending` have been read, but not written yet.
+        let mut pending = 0_usize;
+        let mut pending_count = 0_u32;
         for byte in bytes {
-            held = (held << 8) | usize::from(*byte);
-            bits += 8;
-            while bits >= 5 {
-                bits -= 5;
-                text.push(letter(held >> bits));
+            pending = (pending << u8::BITS) | usize::from(*byte);
+            pending_count += u8::BITS;
+            while pending_count >= BITS_PER_LETTER {
+                pending_count -= BITS_PER_LETTER;
+                text.push(letter(pending >> pending_count));
             }
-            held &= (1 << bits) - 1;
+            pending = lowest_bits(pending, pending_count);
         }
 
-        if bits > 0 {
-            text.push(letter(held << (5 - bits)));
+        // Pad the remaining bits with zeros, to fill a last letter.
+        if pending_count > 0 {
+            text.push(letter(pending << (BITS_PER_LETTER - pending_count)));
         }
         Self(text)
     }
@@ -50,31 +59,39 @@ impl Secret {
     /// Decodes the secret from base 32. Returns `None` if it is malformed.
     pub fn bytes(&self) -> Option<Vec<u8>> {
         let mut bytes = Vec::new();
-        let mut held = 0_usize;
-        let mut bits = 0_u32;
+        // The lowest `pending_count` bits of `pending` have been read, but not written yet.
+        let mut pending = 0_usize;
+        let mut pending_count = 0_u32;
         for typed in self.0.bytes() {
             let typed = typed.to_ascii_lowercase();
-            held = (held << 5) | LETTERS.iter().position(|letter| *letter == typed)?;
-            bits += 5;
-            if bits >= 8 {
-                bits -= 8;
-                bytes.push(u8::try_from(held >> bits).ok()?);
-                held &= (1 << bits) - 1;
+            let value = LETTERS.iter().position(|letter| *letter == typed)?;
+            pending = (pending << BITS_PER_LETTER) | value;
+            pending_count += BITS_PER_LETTER;
+            if pending_count >= u8::BITS {
+                pending_count -= u8::BITS;
+                bytes.push(u8::try_from(pending >> pending_count).ok()?);
+                pending = lowest_bits(pending, pending_count);
             }
         }
-        (bits < 5 && held == 0).then_some(bytes)
+
+        let is_only_padding_left = pending_count < BITS_PER_LETTER && pending == 0;
+        is_only_padding_left.then_some(bytes)
     }
 
-    /// The secret in groups of four characters, for a person to copy.
+    /// The secret in groups of four characters, as in `4k7m-x2pq`, for a person to copy.
     pub(crate) fn in_groups(&self) -> String {
         self.0.as_bytes().chunks(4).map(String::from_utf8_lossy).collect::<Vec<_>>().join("-")
     }
 
-    /// A code that a person has copied, without separators, case and width, and with digits for look-alike letters.
+    /// Normalises a code that a person has typed, so that it can be compared with the original.
+    ///
+    /// Separators and differences of case and width are removed. The letters `o`, `i` and `l`
+    /// become the digits that they look like, so `4K7M-XOPL` becomes `4k7mx0p1`.
     #[doc(hidden)]
     pub fn as_typed_code(&self) -> Self {
-        let folded = super::strings::name::fold(&self.0).replace('o', "0").replace(['i', 'l'], "1");
-        Self(folded.replace(|c: char| !c.is_alphanumeric(), ""))
+        let folded = super::strings::name::fold(&self.0);
+        let with_digits = folded.replace('o', "0").replace(['i', 'l'], "1");
+        Self(with_digits.replace(|c: char| !c.is_alphanumeric(), ""))
     }
 
     /// Exposes the secret for hashing, sending or displaying it.
@@ -82,12 +99,13 @@ impl Secret {
         &self.0
     }
 
-    /// Checks that this is acceptable as a new password.
+    /// Checks that this secret is acceptable as a new password.
     ///
     /// # Errors
-    /// What is wrong with it and how to fix it.
+    /// The password is too short or too long. The error is an English sentence that gives the
+    /// limit.
     pub fn check_new(&self) -> Result<(), String> {
-        Ok(self.validate_new()?)
+        self.validate_new().map_err(String::from)
     }
 
     /// Like [`Self::check_new`], with an error that can be translated.
@@ -95,10 +113,12 @@ impl Secret {
         self.check_new_with(PASSWORD_CHARS_MIN)
     }
 
-    /// Like [`Self::check_new`], with a server's own minimum length.
+    /// Like [`Self::validate_new`], with a server's own minimum length in characters.
     #[doc(hidden)]
     pub fn check_new_with(&self, chars_min: usize) -> Result<(), Text> {
-        if super::password::normalize(self).0.chars().count() < chars_min {
+        // Characters are counted in the form that is hashed, where accents are composed.
+        let normalized = super::password::normalize(self);
+        if normalized.0.chars().count() < chars_min {
             return Err(text!(
                 "password-too-short",
                 "a password must have at least {min} characters",
@@ -123,9 +143,14 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// The letter for the last five of these bits.
-fn letter(bits: usize) -> char {
-    char::from(LETTERS[bits & 31])
+/// The letter that encodes the lowest five bits of `value`.
+fn letter(value: usize) -> char {
+    char::from(LETTERS[lowest_bits(value, BITS_PER_LETTER)])
+}
+
+/// The lowest `count` bits of `value`.
+const fn lowest_bits(value: usize, count: u32) -> usize {
+    value & ((1 << count) - 1)
 }
 
 #[cfg(test)]
@@ -158,6 +183,7 @@ mod tests {
 
     #[test]
     fn new_password_length_is_limited() {
+        // An `ä` takes two bytes.
         let fits = |length| Secret::new("ä".repeat(length)).check_new().is_ok();
         assert_eq!([7, 8, 512, 513].map(fits), [false, true, true, false]);
     }

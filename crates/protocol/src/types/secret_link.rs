@@ -1,6 +1,15 @@
-//! Links that grant cluster ownership or an invitation. The secret is in the URL fragment, which
-//! browsers and clients do not send to servers, so it reaches no log. Disks store only a keyed hash
-//! of it ([`TokenKey::sign`]).
+//! Builds and parses links that contain a secret: invitations, and links that make their user the
+//! cluster's owner. There is a form for the web app, and one for other clients:
+//!
+//! ```text
+//! https://chat.example.org/#join/SECRET
+//! chatty://chat.example.org:7400/#CERTIFICATE_HASH/own/SECRET
+//! ```
+//!
+//! The secret is in the URL's fragment, which browsers and clients do not send to servers as part
+//! of a URL, so it reaches no log. Disks store only a keyed hash of it ([`TokenKey::sign`]).
+//!
+//! The secret of an owner's link is a signed [`OwnerPass`].
 
 use crate::types::id::ClusterId;
 use crate::types::secret::Secret;
@@ -8,12 +17,12 @@ use crate::types::token::TokenKey;
 
 /// The maximum length of a link's secret, in bytes.
 pub const SECRET_BYTES_MAX: usize = 64;
-/// The signing context of owner passes.
+/// Is signed together with an owner pass, so that the signature is of no use for anything else.
 const OWNER_PASS_CONTEXT: &str = "chatty 1 links that make an owner";
 /// A pass is valid for a day.
-const VALID_MS: u64 = 86_400_000;
+const PASS_LIFETIME_MS: u64 = 86_400_000;
 /// The clock of the host that created a pass may be ten minutes ahead.
-const AHEAD_MS: u64 = 600_000;
+const CLOCK_AHEAD_MAX_MS: u64 = 600_000;
 
 /// What a link grants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,6 +34,7 @@ pub enum LinkPurpose {
 }
 
 impl LinkPurpose {
+    /// The word that precedes the secret in a link.
     const fn keyword(self) -> &'static str {
         match self {
             Self::Own => "own",
@@ -36,19 +46,24 @@ impl LinkPurpose {
 /// Builds a link from a cluster's `chatty://…/#…` URL or the web app's address.
 pub fn link(base_url: &str, purpose: LinkPurpose, secret: &Secret) -> Secret {
     let base_url = base_url.trim_end_matches('/');
-    let mark = if base_url.contains('#') { "/" } else { "/#" };
-    Secret::new(format!("{base_url}{mark}{}/{}", purpose.keyword(), secret.reveal()))
+    // A cluster's URL already has a fragment, which the link continues.
+    let separator = if base_url.contains('#') { "/" } else { "/#" };
+    Secret::new(format!("{base_url}{separator}{}/{}", purpose.keyword(), secret.reveal()))
 }
 
-/// The address that links for browsers use, out of those of all servers in the order of the configuration.
+/// Chooses the web address that links for browsers use. `addresses` has those of all servers, in
+/// the order of the configuration. Returns `None` if it is empty.
 ///
-/// Browsers keep a separate account for each address, so every server must choose the same one. That is the first HTTPS
-/// address, or else the first one: without TLS, only browsers on the server's own machine are served.
+/// Browsers keep a separate account for each address, so every server must choose the same one: the
+/// first HTTPS address, or else the first of all. HTTPS is preferred because without TLS, only
+/// browsers on the server's own machine are served.
 pub fn main_web_address<'a>(addresses: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+    // `false` sorts before `true`, and `min_by_key` returns the first of equal elements.
     addresses.min_by_key(|address| !address.starts_with("https://"))
 }
 
-/// Splits a link into its address, purpose and secret. Returns `None` if it is not such a link.
+/// Splits a link into its base URL, purpose and secret, which is the inverse of [`link()`]. Returns
+/// `None` if the text is not such a link.
 pub fn parts(link: &str) -> Option<(&str, LinkPurpose, Secret)> {
     let (rest, secret) = link.trim().rsplit_once('/')?;
     let (base_url, keyword) = rest.rsplit_once(['/', '#'])?;
@@ -56,15 +71,15 @@ pub fn parts(link: &str) -> Option<(&str, LinkPurpose, Secret)> {
         .into_iter()
         .find(|known| known.keyword() == keyword)?;
     let secret = Secret::new(secret);
-    let is_secret = secret.bytes().is_some_and(|bytes| !bytes.is_empty());
-    (link.contains('#') && is_secret).then_some((base_url, purpose, secret))
+    let is_well_formed_secret = secret.bytes().is_some_and(|bytes| !bytes.is_empty());
+    (link.contains('#') && is_well_formed_secret).then_some((base_url, purpose, secret))
 }
 
-/// Makes the first user who opens it the cluster's owner. Any host with the cluster's token key can
-/// create one offline, and any server can verify it.
+/// The content of a link that makes the first user who opens it the cluster's owner. Any host with
+/// the cluster's token key can create a pass offline, and any server can verify it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct OwnerPass {
-    /// When it was created, in Unix milliseconds.
+    /// When the pass was created, in Unix milliseconds.
     pub made_ms: u64,
     /// A random number that distinguishes passes created at the same time.
     pub number: u64,
@@ -73,32 +88,37 @@ pub struct OwnerPass {
 impl OwnerPass {
     /// Signs the pass and encodes it as a link's secret.
     pub fn seal(self, key: &TokenKey, cluster: ClusterId) -> Secret {
-        let proof = self.proof(key, cluster).to_be_bytes();
-        Secret::of(&[&self.made_ms.to_be_bytes()[..], &self.number.to_be_bytes(), &proof].concat())
+        let made_ms = self.made_ms.to_be_bytes();
+        let number = self.number.to_be_bytes();
+        let signature = self.signature(key, cluster).to_be_bytes();
+        Secret::of(&[&made_ms[..], &number, &signature].concat())
     }
 
-    /// Decodes and verifies a pass. Returns `None` if it was not created for this cluster.
+    /// Decodes a pass and verifies its signature, but not its age. Returns `None` if the secret is
+    /// malformed, or was not signed with this key for this cluster.
     pub fn open(secret: &Secret, key: &TokenKey, cluster: ClusterId) -> Option<Self> {
         let bytes = secret.bytes()?;
         let (made_ms, rest) = bytes.split_first_chunk::<8>()?;
-        let (number, proof) = rest.split_first_chunk::<8>()?;
+        let (number, rest) = rest.split_first_chunk::<8>()?;
+        let signature = u128::from_be_bytes(<[u8; 16]>::try_from(rest).ok()?);
+
         let made_ms = u64::from_be_bytes(*made_ms);
         let number = u64::from_be_bytes(*number);
         let pass = Self { made_ms, number };
-        let proof = <[u8; 16]>::try_from(proof).ok()?;
-        (u128::from_be_bytes(proof) == pass.proof(key, cluster)).then_some(pass)
+        (signature == pass.signature(key, cluster)).then_some(pass)
     }
 
-    fn proof(self, key: &TokenKey, cluster: ClusterId) -> u128 {
+    /// The MAC of this pass and the cluster that it is for.
+    fn signature(self, key: &TokenKey, cluster: ClusterId) -> u128 {
         let made_ms = self.made_ms.to_be_bytes();
         let number = self.number.to_be_bytes();
         key.sign(OWNER_PASS_CONTEXT, &[&cluster.to_bytes()[..], &made_ms, &number].concat())
     }
 
-    /// Whether the pass is valid at `now_ms`.
+    /// Whether the pass is valid at `now_ms`: it has not expired, and is not dated too far ahead.
     pub const fn is_valid(self, now_ms: u64) -> bool {
-        self.made_ms <= now_ms.saturating_add(AHEAD_MS)
-            && now_ms < self.made_ms.saturating_add(VALID_MS)
+        self.made_ms <= now_ms.saturating_add(CLOCK_AHEAD_MAX_MS)
+            && now_ms < self.made_ms.saturating_add(PASS_LIFETIME_MS)
     }
 }
 
@@ -114,16 +134,16 @@ mod tests {
     fn link_round_trips() {
         let secret = Secret::of(b"tea");
         let cluster = format!("chatty://127.0.0.1:7400/#{HASH}");
-        let joins = link(&cluster, LinkPurpose::Join, &secret);
-        assert_eq!(joins.reveal(), format!("{cluster}/join/ehjp2"));
+        let join_link = link(&cluster, LinkPurpose::Join, &secret);
+        assert_eq!(join_link.reveal(), format!("{cluster}/join/ehjp2"));
         assert_eq!(
-            parts(joins.reveal()),
+            parts(join_link.reveal()),
             Some((cluster.as_str(), LinkPurpose::Join, secret.clone()))
         );
-        let page = link("https://chat.example.org/", LinkPurpose::Own, &secret);
-        assert_eq!(page.reveal(), "https://chat.example.org/#own/ehjp2");
-        let there = "https://chat.example.org/";
-        assert_eq!(parts(page.reveal()), Some((there, LinkPurpose::Own, secret)));
+        let owner_link = link("https://chat.example.org/", LinkPurpose::Own, &secret);
+        assert_eq!(owner_link.reveal(), "https://chat.example.org/#own/ehjp2");
+        let web_address = "https://chat.example.org/";
+        assert_eq!(parts(owner_link.reveal()), Some((web_address, LinkPurpose::Own, secret)));
         for other in [cluster.as_str(), "https://chat.example.org/own/ehjp2", "", "#join/"] {
             assert_eq!(parts(other), None, "{other}");
         }
@@ -140,8 +160,18 @@ mod tests {
         let forged =
             OwnerPass { made_ms: pass.made_ms + 1, ..pass }.seal(&TokenKey::new([0; 32]), CLUSTER);
         assert_eq!(OwnerPass::open(&forged, &KEY, CLUSTER), None);
-        let good = |after_ms| pass.is_valid(pass.made_ms + after_ms);
-        assert_eq!([good(0), good(VALID_MS - 1), good(VALID_MS)], [true, true, false]);
-        assert!(!pass.is_valid(pass.made_ms - AHEAD_MS - 1), "of a clock that is off");
+        let is_valid_after = |after_ms| pass.is_valid(pass.made_ms + after_ms);
+        assert_eq!(
+            [
+                is_valid_after(0),
+                is_valid_after(PASS_LIFETIME_MS - 1),
+                is_valid_after(PASS_LIFETIME_MS)
+            ],
+            [true, true, false]
+        );
+        assert!(
+            !pass.is_valid(pass.made_ms - CLOCK_AHEAD_MAX_MS - 1),
+            "the pass is dated too far ahead"
+        );
     }
 }

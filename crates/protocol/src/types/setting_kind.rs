@@ -1,18 +1,24 @@
-//! The types of settings. Values are parsed in the various ways that people write them, and
-//! normalized to one form that is stored and shown.
+//! Parses and normalizes the values of settings. The settings themselves are listed in
+//! [`setting_table`](super::setting_table).
+//!
+//! Each setting has a [`Kind`], which says what values it can take. People write the same value in
+//! various ways, so [`Kind::normalize`] converts it to the one form that is stored and shown. For
+//! example, `'off'` becomes `no`, and `5mb` becomes `5 MB`.
+//!
+//! The functions after `Kind` parse or format one type of value each.
 
 use super::file::format_size;
 use super::push::Authority;
 use crate::text;
 use crate::types::translatable::Text;
 
-/// The longest value, in bytes.
+/// The longest value of most kinds, in bytes.
 const VALUE_BYTES_MAX: usize = 1024;
 /// The longest secret or list of certificates in its stored form, in bytes.
 const ENCODED_BYTES_MAX: usize = 4096;
 /// The longest DNS name, in bytes.
 const DNS_NAME_BYTES_MAX: usize = 253;
-/// A size without a unit causes a warning if it is below this many bytes.
+/// A size that is written without a unit causes a warning if it is below this many bytes.
 const PLAUSIBLE_BYTES_MIN: u64 = 100_000;
 
 /// The type of a setting.
@@ -33,17 +39,20 @@ pub enum Kind {
     Name,
     /// An absolute path.
     Folder,
-    /// One line.
+    /// One line of text, which is not empty.
     Text,
-    /// Encrypted with the cluster's token key, and never shown.
+    /// A secret, such as a password. The value is its encrypted form, and is never shown.
     Secret,
     /// Certificates in base64, separated by commas.
     Certificates,
 }
 
 impl Kind {
-    /// The value in the form that is stored and shown, if it is valid.
+    /// Converts a value to the form that is stored and shown. `None` if it is not valid for this
+    /// kind.
     pub fn normalize(self, text: &str) -> Option<String> {
+        // Commands produce these two kinds from files. They can be longer, and a quote in them is
+        // part of the value.
         let is_encoded = matches!(self, Self::Secret | Self::Certificates);
         let bytes_max = if is_encoded { ENCODED_BYTES_MAX } else { VALUE_BYTES_MAX };
         let text = if is_encoded { text.trim() } else { unquote(text) };
@@ -68,13 +77,15 @@ impl Kind {
         }
     }
 
-    /// Describes the valid values.
+    /// Describes the valid values, in words that can follow "use" in an error message. For secrets
+    /// and certificates, it names a command that sets them.
     pub fn expected(self) -> Text {
         match self {
             Self::Switch => text!("expected-switch", "yes or no"),
             Self::Number(min, max) => {
                 text!("expected-number", "a whole number from {min} to {max}", min, max)
             }
+            // This size has no limit.
             Self::Size(u64::MAX) => text!("expected-size", "a size such as 500MB or 20GiB"),
             Self::Size(max) => text!(
                 "expected-size-up-to",
@@ -101,24 +112,31 @@ fn normalize_hosts(text: &str) -> Option<String> {
     Some(hosts.join(","))
 }
 
-/// Removes the spaces and the pair of quotes around a value, which some programs pass on from a `.env` file.
+/// Removes the whitespace and one pair of quotes around a value. Some programs pass such quotes on
+/// from a `.env` file.
 pub fn unquote(text: &str) -> &str {
     let text = text.trim();
-    let inner =
-        ['"', '\''].into_iter().find_map(|mark| text.strip_prefix(mark)?.strip_suffix(mark));
-    inner.map_or(text, str::trim)
+    for quote in ['"', '\''] {
+        if let Some(inner) = text.strip_prefix(quote).and_then(|rest| rest.strip_suffix(quote)) {
+            return inner.trim();
+        }
+    }
+    text
 }
 
-/// Parses the whole number of a setting. If its key ends in a unit of time, the number can have a
-/// unit too, as in `90d`. It is then converted to the key's unit, and is invalid if that leaves a
-/// remainder.
+/// Parses the value of the setting `key` as a whole number. `None` if it is not one.
+///
+/// If the key ends in a unit of time, the number can have a unit too, and is converted to the key's
+/// unit. So for `retention.days`, `2 weeks` gives 14. `36h` is invalid there, because it is not a
+/// whole number of days.
 pub fn parse_number(key: &str, text: &str) -> Option<u64> {
     let text = unquote(text).to_ascii_lowercase();
     let digits = text.trim_end_matches(|character: char| character.is_ascii_alphabetic());
     let number: u64 = digits.trim_end().parse().ok()?;
-    let Some(unit) = text.strip_prefix(digits).filter(|unit| !unit.is_empty()) else {
+    let unit = text.strip_prefix(digits)?;
+    if unit.is_empty() {
         return Some(number);
-    };
+    }
 
     let seconds = number.checked_mul(seconds_per(unit)?)?;
     let key_unit = key.rsplit(['.', '_']).next()?;
@@ -147,14 +165,15 @@ pub fn parse_switch(text: &str) -> Option<bool> {
     }
 }
 
-/// `yes` or `no`.
+/// Formats a switch as `yes` or `no`.
 pub fn switch_text(is_on: bool) -> String {
     if is_on { "yes" } else { "no" }.into()
 }
 
-/// Writes a size without rounding it.
+/// Formats a size with a unit, such as `5 MB` or `3 GiB`, without rounding it.
 pub fn size_text(bytes: u64) -> String {
-    // The first spelling that parses back to exactly this size is used.
+    // Each of these spellings may be rounded, and `format_size` uses decimal units such as MB. The
+    // first one that parses back to exactly this size is used.
     let spellings =
         [format_size(bytes), format!("{} GiB", bytes >> 30), format!("{} MiB", bytes >> 20)];
     spellings
@@ -163,11 +182,11 @@ pub fn size_text(bytes: u64) -> String {
         .unwrap_or_else(|| format!("{bytes} B"))
 }
 
-/// Parses a size such as `100 MB` or `1.5 GiB` into bytes.
+/// Parses a size such as `100 MB` or `1.5 GiB` into bytes. `None` if it is malformed or too large.
 pub fn parse_size(text: &str) -> Option<u64> {
     let text = text.trim().to_ascii_lowercase();
     let number = text.trim_end_matches(|character: char| character.is_ascii_alphabetic());
-    let unit: u128 = match text.strip_prefix(number)? {
+    let bytes_per_unit: u128 = match text.strip_prefix(number)? {
         "" | "b" => 1,
         "k" | "kb" => 1000,
         "m" | "mb" => 1_000_000,
@@ -184,11 +203,14 @@ pub fn parse_size(text: &str) -> Option<u64> {
     let number = number.trim_end();
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     let digits: u128 = format!("{whole}{fraction}").parse().ok()?;
-    let scale = 10_u128.checked_pow(fraction.len().try_into().ok()?)?;
-    (digits.checked_mul(unit)? / scale).try_into().ok()
+    let decimal_places = u32::try_from(fraction.len()).ok()?;
+    let divisor = 10_u128.checked_pow(decimal_places)?;
+    let bytes = digits.checked_mul(bytes_per_unit)? / divisor;
+    u64::try_from(bytes).ok()
 }
 
-/// The warning for a size without a unit that is too small to be meant.
+/// A warning if the size in `text` has no unit and is so small that the unit was probably
+/// forgotten. `None` for all other values, including 0. `key` names the setting.
 pub fn size_warning(key: &str, text: &str) -> Option<String> {
     let bytes: u64 = unquote(text).parse().ok()?;
     if !(1..PLAUSIBLE_BYTES_MIN).contains(&bytes) {
@@ -197,7 +219,8 @@ pub fn size_warning(key: &str, text: &str) -> Option<String> {
     Some(format!("{key} is {bytes} bytes, because it has no unit; for megabytes, write {bytes}MB"))
 }
 
-/// The `mailto:` or `https:` URL for a contact address.
+/// Converts a contact address to a URL. An `https://` URL stays as it is, and an email address gets
+/// `mailto:` before it. `None` if the text is neither.
 pub fn contact_url(text: &str) -> Option<String> {
     if !text.bytes().all(|byte| byte.is_ascii_graphic()) {
         return None;
@@ -211,7 +234,8 @@ pub fn contact_url(text: &str) -> Option<String> {
     (!user.is_empty() && domain.contains('.')).then(|| format!("mailto:{address}"))
 }
 
-/// Parses a cluster's public name.
+/// Parses a DNS name, such as a cluster's public name. The result is in lower case and has no final
+/// dot.
 ///
 /// # Errors
 /// The text is not a DNS name. The error says what to write instead.
@@ -221,6 +245,7 @@ pub fn public_name(text: &str) -> Result<String, &'static str> {
     if is_name { Ok(name) } else { Err("use a DNS name alone, as in chat.example.org") }
 }
 
+/// Whether a text can be one of the parts between the dots of a DNS name.
 fn is_dns_label(label: &str) -> bool {
     !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
 }

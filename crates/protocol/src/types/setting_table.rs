@@ -1,5 +1,10 @@
-//! The table of cluster settings. `chatty-server config`, the owner's settings page and
-//! `docs/reference/configuration.md` all come from it.
+//! The table of cluster settings, which apply to all servers. `chatty-server config`, the owner's
+//! settings page and `docs/reference/configuration.md` all come from it.
+//!
+//! Each row of the table defines a constant of the type [`Setting`], and [`ALL`] lists them. A row
+//! only describes its setting, and holds no current value. The methods after the table find a
+//! setting by its key, check a value for it, translate its texts, and encrypt the values of secret
+//! settings.
 
 use crate::types::event::KEEP_MESSAGES_MAX;
 use crate::types::file::FILE_BYTES_MAX;
@@ -10,35 +15,44 @@ use crate::types::strings::nearest::nearest;
 use crate::types::token::TokenKey;
 use crate::types::translatable::Text;
 
+/// The highest value of a limit that has no specific maximum.
 const COUNT_MAX: u64 = 1_000_000_000;
+/// The kind of most limits: a positive number.
 const COUNT: Kind = Number(1, COUNT_MAX);
 
-/// A setting that applies to all servers.
+/// The description of a setting that applies to all servers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Setting {
-    /// Its name, which is also its path in `server.toml` if it can be there.
+    /// The setting's name, such as `limits.file_size`. If the setting can be in `server.toml`, this
+    /// is also its path there.
     pub key: &'static str,
-    /// Its type.
+    /// The type of its values.
     pub kind: Kind,
-    /// The default value. It is empty for most limits, whose defaults are in the server's `Limits`.
+    /// The default value, or empty if the table has none. Most limits have their defaults in the
+    /// server's `Limits` instead.
     #[doc(hidden)]
     pub default: &'static str,
-    /// Its title on the owner's settings page. Without one, only an operator can see and set it.
+    /// The setting's title on the owner's settings page. With `None`, only an operator can see and
+    /// set it.
     pub label: Option<&'static str>,
-    /// What it does.
+    /// What the setting does, as it is shown to people.
     pub description: &'static str,
-    /// The first minor version of servers that applies it. Older ones ignore it.
+    /// The first minor version of the protocol whose servers apply the setting. Older servers
+    /// ignore it.
     pub since: u16,
 }
 
-/// The first release whose servers have this minor version.
+/// The first release whose servers have this minor version of the protocol, such as `0.3.0` for 5.
 #[doc(hidden)]
 pub fn release_of(minor: u16) -> String {
-    format!("0.{}.0", minor.saturating_sub(2).max(1))
+    // Since 0.2.0, which has version 4, each release has raised the version by one. Earlier
+    // versions count as 0.1.0.
+    let release = minor.saturating_sub(2).max(1);
+    format!("0.{release}.0")
 }
 
-/// The highest value of [`FILES`].
+/// The highest value that the setting [`FILES`] can have.
 pub const FILES_LIMIT_MAX: u64 = 10_000_000;
 
 /// Defines a constant for each setting, and [`ALL`]. Each row has the form
@@ -190,41 +204,52 @@ impl Setting {
         ))
     }
 
-    /// Whether administrators are barred from changing the setting with this key.
+    /// Whether the setting with this key is reserved for the cluster's owner, so that other
+    /// administrators can't change it.
     pub fn is_owner_only(key: &str) -> bool {
+        // A key without a dot is its own section.
+        let section = key.split('.').next();
         matches!(
-            key.split('.').next(),
+            section,
             Some("retention" | "audit" | "require_second_factor" | "sso" | "link_previews")
         )
     }
 
-    /// The title of the setting with this key, under the code of its translations.
+    /// Makes the English `label` of the setting with this key translatable.
     pub fn label_text(key: &str, label: &str) -> Text {
-        Text::new(&Self::text_code(key), label, &[])
+        Text::new(&Self::translation_code(key), label, &[])
     }
 
-    /// The description of the setting with this key, under the code of its translations.
+    /// Makes the English `description` of the setting with this key translatable.
     pub fn description_text(key: &str, description: &str) -> Text {
-        Text::new(&format!("{}-description", Self::text_code(key)), description, &[])
+        Text::new(&format!("{}-description", Self::translation_code(key)), description, &[])
     }
 
-    fn text_code(key: &str) -> String {
+    /// The code under which a setting's label is translated, such as
+    /// `chat-setting-limits-file-size`.
+    fn translation_code(key: &str) -> String {
         format!("chat-setting-{}", key.replace(['.', '_'], "-"))
     }
 
-    /// The stored form of a [`Kind::Secret`].
+    /// Encrypts the value of a [`Kind::Secret`] setting with the cluster's token key, and returns
+    /// the text to store.
     pub fn encrypt(self, key: &TokenKey, secret: &Secret) -> String {
-        let encrypted = key.encrypt(&self.purpose(), secret.reveal().as_bytes());
+        let encrypted = key.encrypt(&self.encryption_context(), secret.reveal().as_bytes());
+        // `Secret::of` encodes the bytes in base 32.
         Secret::of(&encrypted).reveal().to_owned()
     }
 
-    /// The secret in a stored value, unless the cluster has had new keys since.
+    /// The inverse of [`Self::encrypt`]. `None` if the value can't be decrypted, for example
+    /// because the cluster has had new keys since it was stored.
     pub fn decrypt(self, key: &TokenKey, stored: &str) -> Option<Secret> {
-        let bytes = key.decrypt(&self.purpose(), &Secret::new(stored).bytes()?)?;
-        String::from_utf8(bytes).ok().map(Secret::new)
+        let encrypted = Secret::new(stored).bytes()?;
+        let decrypted = key.decrypt(&self.encryption_context(), &encrypted)?;
+        String::from_utf8(decrypted).ok().map(Secret::new)
     }
 
-    fn purpose(self) -> String {
+    /// Ties an encrypted value to this setting, so that it can't be decrypted as the value of
+    /// another.
+    fn encryption_context(self) -> String {
         format!("chatty 1 setting {}", self.key)
     }
 
@@ -233,11 +258,12 @@ impl Setting {
     /// # Errors
     /// The value is not valid for this setting. The error says what to write instead.
     pub fn parse(self, text: &str) -> Result<String, String> {
+        // This setting is a choice of words, for which there is no `Kind`.
         if self == EMAIL_SECURITY {
-            let known = ["starttls", "tls", "none"]
+            let choice = ["starttls", "tls", "none"]
                 .into_iter()
                 .find(|known| known.eq_ignore_ascii_case(unquote(text)));
-            return known.map(str::to_owned).ok_or_else(|| {
+            return choice.map(str::to_owned).ok_or_else(|| {
                 format!("{}: {text:?} is not valid; use starttls, tls or none", self.key)
             });
         }
@@ -256,8 +282,9 @@ impl Setting {
     }
 }
 
-/// The key that was probably meant: the typed one with its section added, or else the one with the
-/// nearest spelling.
+/// The key that was probably meant. That is the typed text with a section before it, such as
+/// `limits.file_size` for `file_size`, or else the key with the nearest spelling. `None` if no key
+/// is close.
 fn similar_key(typed: &str) -> Option<&'static str> {
     for setting in ALL {
         if let Some((_section, name)) = setting.key.split_once('.')
