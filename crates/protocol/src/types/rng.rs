@@ -1,4 +1,7 @@
-//! Seeded randomness: SplitMix64 (Steele, Lea, Flood, 2014). The caller always supplies the seed.
+//! A seeded random number generator: SplitMix64 (Steele, Lea, Flood, 2014).
+//!
+//! The caller always supplies the seed, and the same seed gives the same numbers. That makes tests
+//! and simulations repeatable.
 
 /// A deterministic random number generator.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -10,27 +13,32 @@ impl Rng {
         Self(seed)
     }
 
-    /// 64 random bits.
+    /// Returns 64 random bits.
     pub const fn bits(&mut self) -> u64 {
+        // Advance the state by a fixed step, and scramble a copy of it. The constants and shifts
+        // are those of the reference implementation.
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        z ^ (z >> 31)
+        let mut mixed = self.0;
+        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        mixed ^ (mixed >> 31)
     }
 
-    /// 128 random bits.
+    /// Returns 128 random bits.
     pub const fn bits128(&mut self) -> u128 {
-        ((self.bits() as u128) << 64) | self.bits() as u128
+        let high = self.bits() as u128;
+        let low = self.bits() as u128;
+        (high << 64) | low
     }
 
-    /// A number below `end`; 0 if `end` is 0.
+    /// Returns a random number in `0..end`, or 0 if `end` is 0.
     pub const fn below(&mut self, end: u64) -> u64 {
-        // The multiply-shift bias is below 2^-32 for the small ranges used here.
+        // This scales the random fraction `bits / 2^64` by `end`. Some results are slightly more
+        // likely than others, but the bias is below 2^-32 for the small ranges used here.
         ((self.bits() as u128 * end as u128) >> 64) as u64
     }
 
-    /// True once in `n` on average.
+    /// Returns `true` once in `n` calls, on average.
     #[cfg(any(test, feature = "kit"))]
     pub const fn one_in(&mut self, n: u64) -> bool {
         self.below(n) == 0

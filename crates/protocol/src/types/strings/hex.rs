@@ -1,20 +1,23 @@
-//! Hexadecimal encoding.
+//! Converts between bytes and hexadecimal text, such as `[0x1f, 0xa5]` and `1fa5`.
 
 /// Encodes bytes as two lowercase digits each.
 pub fn encode(bytes: &[u8]) -> String {
-    let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 0x0f]);
-    digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect()
+    let nibbles = bytes.iter().flat_map(|byte| [byte >> 4, byte & 0x0f]);
+    // A nibble is below 16, so `from_digit` never returns `None`.
+    nibbles.filter_map(|nibble| char::from_digit(nibble.into(), 16)).collect()
 }
 
-/// Decodes digits in either case. Returns `None` for invalid input.
+/// Decodes pairs of digits in either case. Returns `None` if the text has any other character, or
+/// an odd length.
 pub fn decode(text: &str) -> Option<Vec<u8>> {
-    let (pairs, odd) = text.as_bytes().as_chunks::<2>();
-    if !odd.is_empty() {
+    let (pairs, unpaired_digit) = text.as_bytes().as_chunks::<2>();
+    if !unpaired_digit.is_empty() {
         return None;
     }
     pairs.iter().map(|[high, low]| decode_pair(*high, *low)).collect()
 }
 
+/// Decodes one byte from two ASCII digits. `None` if either is not hexadecimal.
 fn decode_pair(high: u8, low: u8) -> Option<u8> {
     let high = char::from(high).to_digit(16)?;
     let low = char::from(low).to_digit(16)?;

@@ -1,13 +1,17 @@
-//! Name folding: `café` is one name whether it is composed or decomposed, uppercase or full-width.
+//! Decides when two spellings are the same user name or room name, and checks that a new name reads
+//! in one direction.
 //!
-//! PRECIS defines equivalence: width, case and composition for room names (RFC 8265,
-//! `UsernameCaseMapped`), and compatibility forms for user names (RFC 8266, `Nickname`). One
-//! function serves both, because NFKC also maps widths and changes nothing else in names that RFC
-//! 8265 allows.
+//! Names are compared in their *folded* form. So `café` is one name whether it is in upper or lower
+//! case, in full-width letters, or has its accent as a separate character.
 //!
-//! No PRECIS crate is used. Their character rules are stricter than those of the first release and
-//! would reject existing names such as 😀. The tables of `unicode-normalization` are all that the
-//! standard library lacks.
+//! The rules come from PRECIS, the IETF's framework for comparing names. Room names follow its
+//! `UsernameCaseMapped` profile (RFC 8265), which ignores width, case and composition. User names
+//! follow `Nickname` (RFC 8266), which also ignores compatibility forms, such as `ﬁ` for `fi`. One
+//! function serves both: the Unicode normal form NFKC, which `Nickname` uses, also maps widths, and
+//! changes nothing else in the names that RFC 8265 allows.
+//!
+//! No PRECIS crate is used, because those also reject characters that existing names contain, such
+//! as 😀.
 
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
@@ -15,7 +19,7 @@ use unicode_normalization::char::is_combining_mark;
 use crate::text;
 use crate::types::translatable::Text;
 
-/// The canonical form of a name, used for comparison and never displayed.
+/// The folded form of a name, which is used for comparison and never displayed.
 pub fn fold(name: &str) -> String {
     if name.is_ascii() {
         return name.to_ascii_lowercase();
@@ -25,7 +29,8 @@ pub fn fold(name: &str) -> String {
     name.nfkc().collect::<String>().to_lowercase().nfkc().collect()
 }
 
-/// The name in NFC, which composes the separate accents that macOS types.
+/// The name with its accents joined to their letters (NFC). macOS types them as separate
+/// characters.
 pub fn composed(name: &str) -> String {
     name.nfc().collect()
 }
@@ -46,17 +51,19 @@ fn is_rtl_letter(c: char) -> bool {
 /// by RFC 8265. Existing names are not affected.
 ///
 /// # Errors
-/// What is wrong with the name and how to fix it.
+/// The name has right-to-left letters, and breaks the rule. The error explains the rule.
 pub fn check_direction(name: &str) -> Result<(), Text> {
     if !name.chars().any(is_rtl_letter) {
         return Ok(());
     }
 
     let has_ltr_letter = name.chars().any(|c| c.is_alphabetic() && !is_rtl(c));
+    // The Bidi Rule allows either of these two kinds of digits, but not both.
     let has_ascii_digit = name.chars().any(|c| c.is_ascii_digit());
     let has_arabic_indic_digit = name.chars().any(|c| matches!(c, '\u{660}'..='\u{669}'));
     let is_mixed = has_ltr_letter || (has_ascii_digit && has_arabic_indic_digit);
 
+    // Combining marks, such as vowel signs, may follow the last letter or digit.
     let last = name.chars().rev().find(|c| !is_combining_mark(*c));
     let has_valid_start = name.starts_with(is_rtl_letter);
     let has_valid_end = last.is_some_and(|c| is_rtl_letter(c) || c.is_numeric());
@@ -79,18 +86,21 @@ mod tests {
 
     /// Converts a name to full-width letters.
     fn wide(name: &str) -> String {
-        let wide = |c: char| match c {
+        // The full-width forms of visible ASCII are at a fixed offset from it.
+        let widen = |c: char| match c {
             '!'..='~' => char::from_u32(u32::from(c) + 0xfee0).unwrap(),
             c => c,
         };
-        name.chars().map(wide).collect()
+        name.chars().map(widen).collect()
     }
 
     proptest! {
         #[test]
         fn all_spellings_of_a_name_are_one(name in "[a-zà-öø-ýα-ρа-я가-힣]{1,12}") {
-            let apart: String = name.nfd().collect();
-            for spelling in [name.to_uppercase(), apart.to_uppercase(), wide(&name), apart] {
+            let decomposed: String = name.nfd().collect();
+            let spellings =
+                [name.to_uppercase(), decomposed.to_uppercase(), wide(&name), decomposed];
+            for spelling in spellings {
                 prop_assert_eq!(fold(&spelling), fold(&name));
             }
         }

@@ -1,22 +1,29 @@
-//! Suggests the intended name for a typo.
+//! Suggests the intended name for a mistyped one, as in "did you mean lobby?" for `lobyb`.
+//!
+//! A *typo* is one omitted, added or changed letter, or two neighbouring letters that are swapped.
+//! Case is ignored.
 
-/// The closest of these names, if it is close enough to be intended.
+/// The one of `names` that differs from `typed` by the fewest typos. `None` if even that name is
+/// too different to be intended.
 pub fn nearest<'a>(typed: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let typed = lowercase_letters(typed);
 
     // Allow one typo, plus one for every four letters.
     let typos_max = 1 + typed.len() / 4;
-    let distances = names.filter_map(|name| {
+    let candidates = names.filter_map(|name| {
         let letters = lowercase_letters(name);
-        // The difference in length is a lower bound, so a long text need not be compared with a
-        // short name.
+        // There are at least as many typos as the lengths differ by. This check saves the costly
+        // comparison of a long text with a short name.
         if letters.len().abs_diff(typed.len()) > typos_max {
             return None;
         }
         Some((edit_distance(&typed, &letters), name))
     });
 
-    let (typos, name) = distances.min()?;
+    // Of names with equally few typos, the first in sort order wins.
+    let (typos, name) = candidates.min()?;
+
+    // If every typed letter could be a typo, nothing suggests this name.
     let is_close = typos <= typos_max && typos < typed.len();
     is_close.then_some(name)
 }
@@ -25,19 +32,28 @@ fn lowercase_letters(name: &str) -> Vec<char> {
     name.to_lowercase().chars().collect()
 }
 
-/// The number of omitted, added, changed or transposed letters (optimal string alignment).
+/// The fewest typos that turn `a` into `b` (the optimal string alignment distance).
 fn edit_distance(a: &[char], b: &[char]) -> usize {
     // Row `i`, column `j` of the table is the distance between `a[..i]` and `b[..j]`. A row depends
     // only on the two above it.
+    //
+    // Row 0 is for an empty `a`, from which `b[..j]` takes `j` added letters. Likewise, column 0 of
+    // row `i` is `i`.
     let mut above: Vec<usize> = (0..=b.len()).collect();
     let mut two_above = above.clone();
     for i in 1..=a.len() {
         let mut row = vec![i];
         for j in 1..=b.len() {
-            let changed = above[j - 1] + usize::from(a[i - 1] != b[j - 1]);
-            let mut least = changed.min(above[j] + 1).min(row[j - 1] + 1);
-            let is_transposed = i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
-            if is_transposed {
+            // The last letter of `a[..i]` is kept, changed or omitted, or that of `b[..j]` is
+            // added.
+            let kept_or_changed = above[j - 1] + usize::from(a[i - 1] != b[j - 1]);
+            let omitted = above[j] + 1;
+            let added = row[j - 1] + 1;
+            let mut least = kept_or_changed.min(omitted).min(added);
+
+            let are_last_two_swapped =
+                i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
+            if are_last_two_swapped {
                 least = least.min(two_above[j - 2] + 1);
             }
             row.push(least);
