@@ -1,8 +1,13 @@
-//! Time as an argument, hybrid clock timestamps and timeline order.
+//! The types for time, and for the order of events.
 //!
-//! The core never reads a clock: every call passes [`Now`]. [`Hlc`] is the hybrid logical clock of
-//! Kulkarni et al. (2014), with 48 bits of Unix milliseconds and a 16-bit counter. [`Key`] defines
-//! the display order of a room.
+//! The state machines of servers and clients never read a clock, so that a simulation can control
+//! time. Instead, their caller passes [`Now`], which has the wall clock and the monotonic [`Time`].
+//!
+//! Events are stamped with an [`Hlc`], a timestamp of a *hybrid logical clock* (Kulkarni et al.,
+//! 2014). That clock follows the wall clock, but stays later than the timestamps that its server
+//! has already seen. So a reply sorts after the message that it answers, even if the servers'
+//! clocks differ. A [`Key`] extends the timestamp to a total order, in which every server shows a
+//! room.
 
 use std::fmt;
 use std::str::FromStr;
@@ -27,7 +32,7 @@ impl Time {
         self.0
     }
 
-    /// How long ago `earlier` was; zero if it is later.
+    /// The time that has passed from `earlier` to `self`, or zero if `earlier` is in fact later.
     pub const fn since(self, earlier: Self) -> Duration {
         Duration::from_micros(self.0.saturating_sub(earlier.0))
     }
@@ -35,12 +40,14 @@ impl Time {
 
 impl std::ops::Add<Duration> for Time {
     type Output = Self;
-    fn add(self, span: Duration) -> Self {
-        Self(self.0.saturating_add(u64::try_from(span.as_micros()).unwrap_or(u64::MAX)))
+    fn add(self, duration: Duration) -> Self {
+        let micros = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
+        Self(self.0.saturating_add(micros))
     }
 }
 
-/// The time of a call: the monotonic clock for deadlines and the wall clock for timestamps.
+/// The current time by two clocks: the monotonic clock for deadlines, and the wall clock for
+/// timestamps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Now {
     /// The monotonic time.
@@ -49,7 +56,11 @@ pub struct Now {
     pub wall_ms: u64,
 }
 
-/// A hybrid logical clock timestamp: 48 bits of Unix milliseconds and a 16-bit counter.
+/// How many of the low bits of an [`Hlc`] are its counter.
+const COUNTER_BITS: u32 = 16;
+
+/// A hybrid logical clock timestamp: 48 bits of Unix milliseconds, followed by a 16-bit counter
+/// that orders the timestamps within one millisecond.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
@@ -58,7 +69,7 @@ pub struct Hlc(u64);
 impl Hlc {
     /// The first timestamp of a millisecond.
     pub const fn at_ms(ms: u64) -> Self {
-        Self(ms << 16)
+        Self(ms << COUNTER_BITS)
     }
 
     /// The timestamp with these bits, as [`Self::bits`] returns them.
@@ -73,7 +84,7 @@ impl Hlc {
 
     /// The Unix milliseconds, without the counter.
     pub const fn ms(self) -> u64 {
-        self.0 >> 16
+        self.0 >> COUNTER_BITS
     }
 
     /// The next timestamp. A full counter carries into the milliseconds.
@@ -83,21 +94,22 @@ impl Hlc {
     }
 }
 
-/// An event's position in its room's timeline, in the total order (hlc, origin, seq).
+/// An event's position in its room's timeline. Keys are ordered by their fields, first to last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Key {
-    /// The timestamp from the accepting server's hybrid clock.
+    /// The event's timestamp, from the clock of the server that wrote it.
     pub hlc: Hlc,
-    /// Breaks ties between servers.
+    /// The origin of the event's log. It breaks ties between servers.
     pub origin: Origin,
-    /// Breaks ties within a log. Never needed, since timestamps strictly increase within a log.
+    /// The event's sequence number in its log. With `origin`, it identifies the event. It never
+    /// decides the order, since timestamps strictly increase within a log.
     pub seq: u64,
 }
 
 impl Key {
-    /// Below every key of an event.
+    /// A key that sorts before that of every event.
     pub const MIN: Self = Self { hlc: Hlc(0), origin: Origin::new(0), seq: 0 };
-    /// Above every key of an event.
+    /// A key that sorts after that of every event.
     pub const MAX: Self =
         Self { hlc: Hlc(u64::MAX), origin: Origin::new(u128::MAX), seq: u64::MAX };
 
@@ -107,32 +119,40 @@ impl Key {
     }
 }
 
-/// Formats a key for users and scripts as 65 characters that sort bytewise in timeline order.
+/// Formats a key for users and scripts as 65 characters that sort bytewise in timeline order: 16
+/// hexadecimal digits of `hlc`, 32 of `origin`, a dash, and 16 of `seq`.
 impl fmt::Display for Key {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:016x}{:032x}-{:016x}", self.hlc.0, self.origin.bits(), self.seq)
     }
 }
 
+/// Parses the format that `Display` writes.
 impl FromStr for Key {
     type Err = String;
     fn from_str(text: &str) -> Result<Self, String> {
-        let bad = || format!("not a key: {text:?}");
-        // `from_str_radix` takes a sign too, so the digits are checked first.
-        let is_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_hexdigit());
+        const HLC_DIGITS: usize = 16;
+        const ORIGIN_DIGITS: usize = 32;
+        const SEQ_DIGITS: usize = 16;
+        let error = || format!("not a key: {text:?}");
 
-        // The format is 16 hexadecimal digits of `hlc`, 32 of `origin`, a dash, and 16 of `seq`.
-        let (stamp, seq) = text.split_once('-').ok_or_else(bad)?;
-        if stamp.len() != 16 + 32 || seq.len() != 16 || !is_digits(stamp) || !is_digits(seq) {
-            return Err(bad());
+        // `from_str_radix` would also accept a sign, so the digits are checked first.
+        let (hlc_and_origin, seq) = text.split_once('-').ok_or_else(error)?;
+        if !is_hex(hlc_and_origin, HLC_DIGITS + ORIGIN_DIGITS) || !is_hex(seq, SEQ_DIGITS) {
+            return Err(error());
         }
 
-        let (hlc, origin) = stamp.split_at_checked(16).ok_or_else(bad)?;
-        let hlc = u64::from_str_radix(hlc, 16).map_err(|_| bad())?;
-        let origin = u128::from_str_radix(origin, 16).map_err(|_| bad())?;
-        let seq = u64::from_str_radix(seq, 16).map_err(|_| bad())?;
+        let (hlc, origin) = hlc_and_origin.split_at_checked(HLC_DIGITS).ok_or_else(error)?;
+        let hlc = u64::from_str_radix(hlc, 16).map_err(|_| error())?;
+        let origin = u128::from_str_radix(origin, 16).map_err(|_| error())?;
+        let seq = u64::from_str_radix(seq, 16).map_err(|_| error())?;
         Ok(Self { hlc: Hlc(hlc), origin: Origin::new(origin), seq })
     }
+}
+
+/// Whether a text consists of exactly `digits` hexadecimal digits.
+fn is_hex(text: &str, digits: usize) -> bool {
+    text.len() == digits && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 #[cfg(test)]
@@ -144,6 +164,8 @@ mod tests {
         let key = Key { hlc: Hlc::at_ms(7), origin: Origin::new(1 << 100), seq: 9 };
         let text = key.to_string();
         assert_eq!(text.parse(), Ok(key));
+
+        // These are the first digits of `hlc`, `origin` and `seq`.
         for at in [0, 16, 49] {
             let signed: String =
                 text.char_indices().map(|(nth, c)| if nth == at { '+' } else { c }).collect();

@@ -1,11 +1,21 @@
-//! Session tokens: a client's identity and progress, authenticated by the cluster.
+//! Session tokens, with which a client proves its identity to any server of the cluster.
 //!
-//! A token is a bearer credential. Any server of the cluster can verify its MAC (BLAKE3 keyed with
-//! the cluster's token key), so an account needs no lookup and works during a partition.
+//! A server issues a [`Token`], and the client presents it when it next attaches. A token is a
+//! bearer credential. It is *sealed*: encoded, and followed by a MAC (BLAKE3 keyed with the
+//! cluster's [`TokenKey`]). Every server can verify the MAC without a lookup, so tokens work during
+//! a partition. The contents are not encrypted, and clients can read them.
 //!
-//! For an account with a password, a token also records the password and device that it was issued
-//! for. These fields come last, so servers of the first release ignore them and tokens of
-//! passwordless accounts are unchanged.
+//! A token from a login also has *claims*, which are statements about that login. A sealed token
+//! consists of these parts, of which the first three are in postcard format:
+//!
+//! ```text
+//! Token | LoginClaims (optional) | DeviceClaims (optional, only after LoginClaims) | MAC
+//! ```
+//!
+//! The optional parts were added in later releases. A server ignores those that it doesn't know.
+//!
+//! The token key is also the servers' general shared secret. They use it to sign and encrypt other
+//! values, and to hash clients' IP addresses.
 
 use std::net::IpAddr;
 
@@ -18,27 +28,39 @@ use crate::types::id::{AccountId, ClusterId, DeviceId, Mid};
 use crate::types::time::Hlc;
 use crate::types::vector::Vector;
 
+/// The maximum size of a sealed token, in bytes.
+pub const TOKEN_BYTES_MAX: usize = 256 * 1024;
+/// The size of the MAC that ends a sealed token.
+const MAC_BYTES: usize = 32;
+/// The size of the nonce that starts an encrypted value.
+const NONCE_BYTES: usize = 24;
+
+/// The error message for a token of another cluster. This cluster's own tokens are rejected with
+/// other messages, because their holders can log in again and need not remove their identity file.
+pub const FOREIGN_TOKEN: &str =
+    "the account's token is not of this cluster; remove the identity file or choose another";
+
 /// The cluster's secret key for tokens, shared by all servers.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct TokenKey([u8; 32]);
 
 impl TokenKey {
-    /// From 32 secret bytes.
+    /// Creates a key from 32 secret bytes.
     pub const fn new(bytes: [u8; 32]) -> Self {
         Self(bytes)
     }
 
-    /// Computes a 16-byte MAC, which is safe to store where others can read it. `purpose` provides
-    /// domain separation, so a MAC for one use is meaningless for another.
+    /// Computes a 16-byte MAC of `bytes`, which is safe to store where others can read it. Each
+    /// `purpose` has its own derived key, so a MAC for one purpose is meaningless for another.
     pub fn sign(&self, purpose: &str, bytes: &[u8]) -> u128 {
-        first_sixteen(&blake3::keyed_hash(&blake3::derive_key(purpose, &self.0), bytes))
+        first_sixteen(&blake3::keyed_hash(&self.key_for(purpose), bytes))
     }
 
-    /// Encrypts and authenticates a value. The nonce is a keyed hash of it, so equal values give equal results.
+    /// Encrypts and authenticates a value, and returns the nonce followed by the ciphertext. The
+    /// nonce is a keyed hash of the plaintext, so equal values give equal results.
     pub fn encrypt(&self, purpose: &str, plaintext: &[u8]) -> Vec<u8> {
         let mut nonce = [0; NONCE_BYTES];
-        let nonce_key =
-            blake3::derive_key("chatty 1 nonces", &blake3::derive_key(purpose, &self.0));
+        let nonce_key = blake3::derive_key("chatty 1 nonces", &self.key_for(purpose));
         blake3::Hasher::new_keyed(&nonce_key).update(plaintext).finalize_xof().fill(&mut nonce);
 
         // Encryption only fails above 256 GiB.
@@ -46,26 +68,39 @@ impl TokenKey {
         [&nonce[..], &ciphertext].concat()
     }
 
-    /// Reverses [`Self::encrypt`]. Returns `None` for another key or purpose, and for changed bytes.
-    pub fn decrypt(&self, purpose: &str, sealed: &[u8]) -> Option<Vec<u8>> {
-        let (nonce, ciphertext) = sealed.split_first_chunk::<NONCE_BYTES>()?;
+    /// Reverses [`Self::encrypt`]. Returns `None` if the value was encrypted with another key or
+    /// purpose, or has been changed.
+    pub fn decrypt(&self, purpose: &str, encrypted: &[u8]) -> Option<Vec<u8>> {
+        let (nonce, ciphertext) = encrypted.split_first_chunk::<NONCE_BYTES>()?;
         self.cipher(purpose).decrypt(&(*nonce).into(), ciphertext).ok()
     }
 
+    /// Derives the separate key for one purpose.
+    fn key_for(&self, purpose: &str) -> [u8; 32] {
+        blake3::derive_key(purpose, &self.0)
+    }
+
     fn cipher(&self, purpose: &str) -> XChaCha20Poly1305 {
-        let key = blake3::derive_key("chatty 1 encryption", &blake3::derive_key(purpose, &self.0));
+        let key = blake3::derive_key("chatty 1 encryption", &self.key_for(purpose));
         XChaCha20Poly1305::new(&key.into())
     }
 
-    /// A keyed hash of a client's address, equal on all servers and useless to anyone else. For
-    /// IPv6 it covers the network prefix, since one user controls all addresses in it.
-    pub fn address(&self, from: IpAddr) -> AddressHash {
-        let bits = match from.to_canonical() {
+    /// Hashes a client's IP address. The hash is equal on all servers, and useless to anyone
+    /// without the key. Of an IPv6 address only the 64-bit network prefix counts, since one user
+    /// controls all addresses with that prefix.
+    pub fn address(&self, client: IpAddr) -> AddressHash {
+        let bits = match client.to_canonical() {
             IpAddr::V4(address) => u128::from(address.to_bits()),
             // Setting the lower 64 bits leaves only the network prefix.
             IpAddr::V6(address) => address.to_bits() | u128::from(u64::MAX),
         };
         AddressHash(self.sign("chatty address of a client", &bits.to_be_bytes()))
+    }
+}
+
+impl std::fmt::Debug for TokenKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("TokenKey(secret)")
     }
 }
 
@@ -76,12 +111,6 @@ impl TokenKey {
 )]
 pub struct AddressHash(u128);
 
-impl std::fmt::Debug for TokenKey {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("TokenKey(secret)")
-    }
-}
-
 /// The contents of a token.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Token {
@@ -89,32 +118,40 @@ pub struct Token {
     pub cluster: ClusterId,
     /// The bearer's account.
     pub account: AccountId,
-    /// The events that were durable at the issuing server and delivered before the token.
+    /// The events on the issuing server's disk that some other server may lack. The client may have
+    /// seen them, so its next server waits for them when it attaches.
     pub vector: Vector,
-    /// The server's hybrid clock at issue. The bearer's next message gets a later timestamp.
+    /// The issuing server's latest timestamp. The bearer's next message gets a later one.
     pub hlc: Hlc,
-    /// How the bearer logged in, or `None` for a guest.
+    /// How the bearer logged in, or `None` for a guest. Serde skips this field, because `seal`
+    /// appends it only if it is present.
     #[serde(skip)]
     pub given: Option<LoginClaims>,
 }
 
-/// The password and device that a token was issued for.
+/// The device that a token was issued to, and the version of the account's credentials at that
+/// time. The *credentials* are the password, the second factor and the link to a single sign-on
+/// provider.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LoginClaims {
-    /// The change that set the password, combined with those of the second factor and the link to a provider.
+    /// The version of the credentials, not the password itself: the XOR of the IDs of the last
+    /// change to each credential. It is zero (the default) if none was ever changed.
     pub password: Mid,
-    /// The time of the latest of those changes. A server that lacks that change can tell that it
-    /// knows only older credentials.
+    /// The time of the latest of those changes. A server that lacks the change can tell from this
+    /// that its own version is the outdated one.
     pub set_at: Hlc,
-    /// The device.
+    /// The device that logged in.
     pub device: DeviceId,
 }
 
-/// What a login's token says about its device since 0.4.0. It follows the [`LoginClaims`], and older servers drop it.
+/// What a token from a login says about its device, in addition to the [`LoginClaims`]. The cluster
+/// also stores a *record* of each device, but a server may not have it. Servers before 0.4.0 drop
+/// these claims when they renew a token.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 #[doc(hidden)]
 pub struct DeviceClaims {
+    /// What the device can do.
     pub scope: DeviceScope,
     /// When a server last saw the device's record, in Unix milliseconds.
     pub known_ms: u64,
@@ -127,8 +164,9 @@ pub enum DeviceScope {
     /// The token doesn't say, so the device's record must be looked up.
     #[default]
     Unknown,
+    /// The device has an ordinary login, with all the permissions of its account.
     Full,
-    /// The device is an app password or a certificate.
+    /// The device logged in with an app password or a certificate, and has limited permissions.
     App,
 }
 
@@ -137,7 +175,8 @@ impl DeviceClaims {
         Self { scope, known_ms }
     }
 
-    /// Reads the claims from a token whose MAC has already been checked.
+    /// Reads the device claims from a sealed token, or returns `None` if it has none. The caller
+    /// must already have checked the MAC.
     pub fn in_token(token: &[u8]) -> Option<Self> {
         let (body, _) = split_mac(token)?;
         let (.., device): (Token, LoginClaims, Self) = postcard::from_bytes(body).ok()?;
@@ -145,25 +184,20 @@ impl DeviceClaims {
     }
 }
 
-/// The maximum size of a token, in bytes.
-pub const TOKEN_BYTES_MAX: usize = 256 * 1024;
-const MAC_BYTES: usize = 32;
-const NONCE_BYTES: usize = 24;
-/// The error message for a token of another cluster. Tokens of this cluster are rejected with other
-/// messages, since their holders can log in with a password.
-pub const FOREIGN_TOKEN: &str =
-    "the account's token is not of this cluster; remove the identity file or choose another";
-
 /// Splits a sealed token into its body and its MAC. Returns `None` if it is too short.
 fn split_mac(sealed: &[u8]) -> Option<(&[u8], &[u8; MAC_BYTES])> {
     sealed.split_last_chunk::<MAC_BYTES>()
 }
 
 impl Token {
-    /// Whether the token was issued while its account had neither a password nor a provider.
+    /// Whether the token is a guest's: it was issued while its account had neither a password nor
+    /// single sign-on.
     pub fn is_of_guest(&self) -> bool {
         let Some(login) = self.given else { return true };
-        login.password == Mid::default() && !self.account.is_of_provider()
+
+        // An account that was created through single sign-on has no password either.
+        let had_no_password = login.password == Mid::default();
+        had_no_password && !self.account.is_of_provider()
     }
 
     /// Encodes the token and appends its MAC.
@@ -171,13 +205,16 @@ impl Token {
         self.seal_with(key, None)
     }
 
-    /// Like [`Self::seal`], with claims about the device. Only a login's token includes them.
+    /// Like [`Self::seal`], but also includes claims about the device, provided that the token has
+    /// login claims.
     #[doc(hidden)]
     pub fn seal_with(&self, key: &TokenKey, device: Option<DeviceClaims>) -> Vec<u8> {
         let mut bytes = crate::types::to_bytes(self);
-        if let Some(given) = &self.given {
-            bytes.extend(crate::types::to_bytes(given));
-            bytes.extend(device.iter().flat_map(crate::types::to_bytes));
+        if let Some(login) = &self.given {
+            bytes.extend(crate::types::to_bytes(login));
+            if let Some(device) = &device {
+                bytes.extend(crate::types::to_bytes(device));
+            }
         }
 
         let mac = blake3::keyed_hash(&key.0, &bytes);
@@ -205,26 +242,31 @@ impl Token {
         Self::decode(body)
     }
 
-    /// Whether this token is for the same account as `other`, from a later login or password.
+    /// Whether this token should replace `other`: it is for the same account but from a different
+    /// login, and its credentials are at least as new.
     pub fn supersedes(&self, other: &Self) -> bool {
-        let set_at = |token: &Self| token.given.map(|given| given.set_at);
+        // A guest's token gives `None`, which is less than the time of any login.
+        let set_at = |token: &Self| token.given.map(|login| login.set_at);
         self.account == other.account && self.given != other.given && set_at(self) >= set_at(other)
     }
 
+    /// Decodes the body of a sealed token, which is everything but the MAC.
     fn decode(body: &[u8]) -> Option<Self> {
-        let (token, rest) = postcard::take_from_bytes::<Self>(body).ok()?;
-        let given = match rest {
-            [] => None,
-            // A newer version may append more fields.
-            rest => Some(postcard::take_from_bytes(rest).ok()?.0),
-        };
-        Some(Self { given, ..token })
+        let (token, claim_bytes) = postcard::take_from_bytes::<Self>(body).ok()?;
+        if claim_bytes.is_empty() {
+            return Some(token);
+        }
+
+        // The rest is ignored here. It has the device claims, and whatever a newer version appends.
+        let (login, _rest) = postcard::take_from_bytes::<LoginClaims>(claim_bytes).ok()?;
+        Some(Self { given: Some(login), ..token })
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::types::id::{Log, Origin};
     use proptest::prelude::*;
 
     const KEY: TokenKey = TokenKey::new([7; 32]);
@@ -237,25 +279,25 @@ mod tests {
         Token { cluster: CLUSTER, account, vector, hlc, given: None }
     }
 
-    fn given() -> LoginClaims {
+    fn login_claims() -> LoginClaims {
         LoginClaims { password: Mid::new(1), set_at: Hlc::at_ms(2), device: DeviceId::new(3) }
     }
 
-    /// As a server of the first release reads it.
+    /// A token as a server of the first release decodes it.
     #[derive(Debug, PartialEq, Deserialize)]
     struct Released(ClusterId, AccountId, Vector, Hlc);
 
     #[test]
     fn login_claims_follow_what_released_servers_read() {
-        let plain = token();
-        let named = Token { given: Some(given()), ..token() };
-        let [plain_bytes, named_bytes] = [&plain, &named].map(|token| token.seal(&KEY));
-        let end = plain_bytes.len() - MAC_BYTES;
-        assert_eq!(plain_bytes[..end], named_bytes[..end]);
-        let read: Released = postcard::from_bytes(&named_bytes).unwrap();
-        assert_eq!(read, Released(CLUSTER, plain.account, Vector::new(), plain.hlc));
-        assert_eq!(Token::open(&plain_bytes, &KEY, CLUSTER), Some(plain));
-        assert_eq!(Token::open(&named_bytes, &KEY, CLUSTER), Some(named));
+        let guest = token();
+        let logged_in = Token { given: Some(login_claims()), ..token() };
+        let [guest_bytes, logged_in_bytes] = [&guest, &logged_in].map(|token| token.seal(&KEY));
+        let body_end = guest_bytes.len() - MAC_BYTES;
+        assert_eq!(guest_bytes[..body_end], logged_in_bytes[..body_end]);
+        let decoded: Released = postcard::from_bytes(&logged_in_bytes).unwrap();
+        assert_eq!(decoded, Released(CLUSTER, guest.account, Vector::new(), guest.hlc));
+        assert_eq!(Token::open(&guest_bytes, &KEY, CLUSTER), Some(guest));
+        assert_eq!(Token::open(&logged_in_bytes, &KEY, CLUSTER), Some(logged_in));
     }
 
     #[test]
@@ -270,12 +312,12 @@ mod tests {
 
     #[test]
     fn purposes_separate_signatures() {
-        let signed = [("a", "x"), ("b", "x"), ("a", "y")]
+        let macs = [("a", "x"), ("b", "x"), ("a", "y")]
             .map(|(purpose, bytes)| KEY.sign(purpose, bytes.as_bytes()));
-        let different: std::collections::BTreeSet<u128> = signed.into_iter().collect();
-        assert_eq!((different.len(), KEY.sign("a", b"x")), (3, signed[0]));
+        let distinct: std::collections::BTreeSet<u128> = macs.into_iter().collect();
+        assert_eq!((distinct.len(), KEY.sign("a", b"x")), (3, macs[0]));
         // All sixteen bytes are used.
-        let used = signed.iter().fold(0, |bits, signed| bits | signed);
+        let used = macs.iter().fold(0, |bits, mac| bits | mac);
         assert!(used.to_be_bytes().iter().all(|byte| *byte != 0));
     }
 
@@ -313,27 +355,29 @@ mod tests {
 
     #[test]
     fn a_token_may_be_as_long_as_its_bound() {
-        let sealed = |logs: u128| {
-            let vector = (1..=logs)
-                .map(|n| (crate::types::id::Log::of(crate::types::id::Origin::new(n)), 1));
+        let with_logs = |logs: u128| {
+            let vector = (1..=logs).map(|n| (Log::of(Origin::new(n)), 1));
             Token { vector: vector.collect(), ..token() }.seal(&KEY)
         };
-        let each = sealed(2).len() - sealed(1).len();
-        let max = u128::try_from((TOKEN_BYTES_MAX - sealed(0).len()) / each).unwrap();
-        // Lengths grow by a byte or two at powers of two, so search for the last that fits.
-        let last = (0..200).map(|less| max - less).find(|n| sealed(*n).len() <= TOKEN_BYTES_MAX);
-        let last = last.unwrap();
+        let bytes_per_log = with_logs(2).len() - with_logs(1).len();
+        let estimate =
+            u128::try_from((TOKEN_BYTES_MAX - with_logs(0).len()) / bytes_per_log).unwrap();
+
+        // The estimate ignores that the encoded number of logs grows too. Search downwards for the
+        // most logs that fit.
+        let mut candidates = (0..200).map(|fewer| estimate - fewer);
+        let most_logs = candidates.find(|n| with_logs(*n).len() <= TOKEN_BYTES_MAX).unwrap();
+
         // A number above 127 takes an extra byte. Use that to reach the limit exactly.
-        let filled = |bytes: usize| {
-            let upto = |n: u128| if n <= bytes as u128 { 200 } else { 1 };
-            let vector = (1..=last)
-                .map(|n| (crate::types::id::Log::of(crate::types::id::Origin::new(n)), upto(n)));
+        let padded = |extra_bytes: usize| {
+            let upto = |n: u128| if n <= extra_bytes as u128 { 200 } else { 1 };
+            let vector = (1..=most_logs).map(|n| (Log::of(Origin::new(n)), upto(n)));
             Token { vector: vector.collect(), ..token() }.seal(&KEY)
         };
-        let missing = TOKEN_BYTES_MAX - sealed(last).len();
-        assert_eq!(filled(missing).len(), TOKEN_BYTES_MAX);
-        assert!(Token::open(&filled(missing), &KEY, CLUSTER).is_some());
-        assert!(Token::open(&filled(missing + 1), &KEY, CLUSTER).is_none());
+        let missing = TOKEN_BYTES_MAX - with_logs(most_logs).len();
+        assert_eq!(padded(missing).len(), TOKEN_BYTES_MAX);
+        assert!(Token::open(&padded(missing), &KEY, CLUSTER).is_some());
+        assert!(Token::open(&padded(missing + 1), &KEY, CLUSTER).is_none());
         assert_eq!(TOKEN_BYTES_MAX, 262_144);
     }
 }

@@ -1,7 +1,18 @@
-//! Texts that a client can translate.
+//! Texts that a client can translate, such as the reason for a rejection.
 //!
-//! [`text!`](crate::text) gives an English text a code and named arguments. The code is the ID of a Fluent message in
-//! `web/locales`. The terminal, the logs and older clients show the English.
+//! A [`Text`] has an English form, a *code* and named *arguments*. The code is the ID of a Fluent
+//! message in `web/locales`. The web app looks it up in the user's language, and inserts the
+//! arguments. The terminal, the logs and older clients show the English form.
+//!
+//! The [`text!`](crate::text) macro builds a text from a *template*, which is the English form with
+//! placeholders for the arguments. For example:
+//!
+//! ```text
+//! code      "text-too-long"
+//! template  "the text is {length} bytes long; the limit is {max}"
+//! arguments length = 9, max = 8
+//! English   "the text is 9 bytes long; the limit is 8"
+//! ```
 
 use std::fmt;
 use std::ops::Deref;
@@ -12,35 +23,59 @@ use super::strings::calendar::utc_minute;
 
 /// Builds a [`Text`] from a code, an English template and its arguments.
 ///
-/// In the template, `{name}` inserts an argument, and `{name:?}` quotes it. Every argument must be listed, as
-/// `name = value` or, for a variable of that name, as `name`. A text without arguments can also be a constant.
+/// In the template, `{name}` inserts an argument, and `{name:?}` inserts it in quotes. Every
+/// argument must be listed, as `name = value` or, for a variable of that name, as `name`. If there
+/// are no arguments, the template can also be the name of a constant.
 #[macro_export]
 macro_rules! text {
-    ($($input:tt)+) => { $crate::call_with_text!($crate::types::translatable::Text::new, $($input)+) };
+    ($($input:tt)+) => {
+        $crate::call_with_text!($crate::types::translatable::Text::new, $($input)+)
+    };
 }
 
-/// Calls a function that has the parameters of [`Text::new`].
+/// The implementation of `text!`, and of `tr!` in the view crate. Its input is a function with the
+/// parameters of [`Text::new`], followed by the input of `text!`. It checks the template, and calls
+/// the function.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! call_with_text {
+    // These two internal rules give the value of an argument: for `name` and for `name = value`.
     (@value $name:ident) => { $name };
     (@value $name:ident $value:expr) => { $value };
-    ($function:path, $code:literal, $english:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {{
-        // Fails to compile if the template has an argument that is not listed. It generates no code.
+
+    // The template is a literal.
+    (
+        $function:path, $code:literal, $english:literal
+        $(, $name:ident $(= $value:expr)?)* $(,)?
+    ) => {{
+        // This closure is never called. It fails to compile if the template has a placeholder that
+        // is not listed, because `format_args!` can't capture variables through `concat!`. Each
+        // listed name is appended as a placeholder, so that an unused argument is no error.
         let _ = || {
-            let _ = format_args!(concat!($english $(, "{", stringify!($name), "}")*) $(, $name = "")*);
+            let _ = format_args!(
+                concat!($english $(, "{", stringify!($name), "}")*)
+                $(, $name = "")*
+            );
         };
-        $function($code, $english, &[$((stringify!($name), &$crate::call_with_text!(@value $name $($value)?))),*])
+        $function(
+            $code,
+            $english,
+            &[$((stringify!($name), &$crate::call_with_text!(@value $name $($value)?))),*],
+        )
     }};
+
+    // The template is a constant, and has no arguments.
     ($function:path, $code:literal, $english:path $(,)?) => { $function($code, $english, &[]) };
 }
 
 /// A text for users. It dereferences to its English form.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Text {
-    /// Empty if the text has no translations.
+    /// The ID of the Fluent message, or empty if the text has no translations.
     code: String,
+    /// The arguments, each with its name.
     args: Vec<(String, Arg)>,
+    /// The English form, with the arguments already inserted.
     english: String,
 }
 
@@ -52,7 +87,7 @@ pub enum Arg {
     String(String),
     /// A number, which can select a plural form.
     Number(u64),
-    /// The size of a file.
+    /// The size of a file, in bytes.
     Bytes(u64),
     /// A date and time, in Unix milliseconds.
     Time(u64),
@@ -61,7 +96,8 @@ pub enum Arg {
 }
 
 impl Text {
-    /// Use [`text!`](crate::text) instead, which checks the template.
+    /// Builds a text from its code, its English template and its named arguments. Use
+    /// [`text!`](crate::text) instead, which checks the template.
     pub fn new(code: &str, template: &str, args: &[(&str, &dyn ToArg)]) -> Self {
         let args: Vec<(String, Arg)> =
             args.iter().map(|(name, value)| ((*name).to_owned(), value.to_arg())).collect();
@@ -69,7 +105,7 @@ impl Text {
         Self { code: code.to_owned(), args, english }
     }
 
-    /// A text as a server has sent it.
+    /// Reassembles a text that a server has sent. `english` already contains the arguments.
     pub(crate) const fn from_parts(
         code: String,
         args: Vec<(String, Arg)>,
@@ -78,7 +114,8 @@ impl Text {
         Self { code, args, english }
     }
 
-    /// Removes the space that an empty last argument leaves.
+    /// Removes trailing whitespace from the English form. It is left there if the template ends
+    /// with an argument that is empty, such as a missing caption.
     pub(crate) fn trimmed(mut self) -> Self {
         self.english.truncate(self.english.trim_end().len());
         self
@@ -95,8 +132,10 @@ impl Text {
     }
 }
 
-/// Replaces each `{name}` with its argument, and each `{name:?}` with its argument in quotes.
+/// Replaces each `{name}` with its argument, and each `{name:?}` with its argument in quotes. A
+/// placeholder without an argument is dropped.
 fn fill_template(template: &str, args: &[(String, Arg)]) -> String {
+    // Every piece but the first starts with a placeholder: "a {b} c" gives "a " and "b} c".
     let mut pieces = template.split('{');
     let mut english = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
@@ -104,7 +143,7 @@ fn fill_template(template: &str, args: &[(String, Arg)]) -> String {
         let name = placeholder.trim_end_matches(":?");
         let is_quoted = name != placeholder;
 
-        if let Some((_, value)) = args.iter().find(|(known, _)| known == name) {
+        if let Some((_, value)) = args.iter().find(|(arg_name, _)| arg_name == name) {
             let value = value.to_string();
             let inserted = if is_quoted { format!("{value:?}") } else { value };
             english += &inserted;
@@ -128,7 +167,7 @@ impl fmt::Display for Text {
     }
 }
 
-/// A text without a code, for errors that only programmers and operators see.
+/// Makes a text without a code, for errors that only programmers and operators see.
 impl From<String> for Text {
     fn from(english: String) -> Self {
         Self { english, ..Self::default() }
@@ -153,7 +192,7 @@ impl PartialEq<&str> for Text {
     }
 }
 
-/// The English form.
+/// Formats an argument as it appears in the English form.
 impl fmt::Display for Arg {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -178,7 +217,8 @@ impl<T: ToArg + ?Sized> ToArg for &T {
     }
 }
 
-/// Implements [`ToArg`] for each list of types, with the conversion that follows the list.
+/// Implements [`ToArg`] from rows of the form `Type, OtherType => |value| conversion;`. In the
+/// conversion, `value` is a reference to the value of that type.
 macro_rules! to_arg {
     ($($($source:ty),+ => |$value:ident| $arg:expr;)+) => {$($(
         impl ToArg for $source {

@@ -1,7 +1,10 @@
-//! Version vectors: how much of each log a server, a client or a message covers.
+//! Version vectors, which describe a set of events, such as those that a server has on disk or that
+//! a client has seen.
 //!
-//! Every server holds a contiguous prefix of every log, so one number per log is the whole
-//! replication state. There are no gap lists.
+//! Events are replicated in log order, without gaps, so one number per log is enough. A vector
+//! *covers* that many events from the start of each log. For example, the vector `{a: 3, b: 1}`
+//! covers events 1 to 3 of log `a`, event 1 of log `b`, and nothing of any other log. The number
+//! for a log is called `upto`, because it is also the sequence number of the last covered event.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +12,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::id::{EventId, Log};
 
-/// Maps each log to the length of its covered prefix. Logs with nothing covered are omitted, even
-/// if they were present on the wire.
+/// A version vector: for each log, the number of events that are covered. It never has an entry of
+/// 0, so vectors that cover the same events are equal. Decoding drops such entries too.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[serde(from = "BTreeMap<Log, u64>")]
 pub struct Vector(BTreeMap<Log, u64>);
@@ -23,72 +26,77 @@ impl From<BTreeMap<Log, u64>> for Vector {
 }
 
 impl Vector {
-    /// Covers nothing.
+    /// Creates a vector that covers nothing.
     pub const fn new() -> Self {
         Self(BTreeMap::new())
     }
 
-    /// Events of `log` covered.
+    /// How many events of `log` are covered.
     pub fn upto(&self, log: Log) -> u64 {
         self.0.get(&log).copied().unwrap_or(0)
     }
 
-    /// Whether that event is covered.
+    /// Whether this vector covers the event.
     pub fn covers(&self, event: EventId) -> bool {
         event.seq <= self.upto(event.log)
     }
 
-    /// Whether everything in `other` is covered here too.
+    /// Whether this vector covers every event that `other` covers.
     pub fn covers_all(&self, other: &Self) -> bool {
         other.0.iter().all(|(log, upto)| *upto <= self.upto(*log))
     }
 
-    /// Extends the coverage of `log` to at least `upto`. Returns whether it grew.
+    /// Makes this vector cover at least the first `upto` events of `log`. Returns whether the
+    /// vector changed.
     pub fn raise(&mut self, log: Log, upto: u64) -> bool {
         if upto == 0 {
-            return false;
+            return false; // An entry of 0 must not be created.
         }
-        let held = self.0.entry(log).or_default();
-        let has_grown = upto > *held;
-        *held = upto.max(*held);
+
+        let covered = self.0.entry(log).or_default();
+        let has_grown = upto > *covered;
+        *covered = upto.max(*covered);
         has_grown
     }
 
-    /// Covers what either covers (the least upper bound).
+    /// Extends this vector to cover the events of `other` too. The result is the least upper bound
+    /// of the two.
     pub fn join(&mut self, other: &Self) {
         for (log, upto) in &other.0 {
             self.raise(*log, *upto);
         }
     }
 
-    /// The logs and what is covered of each, in order.
+    /// The logs in ascending order, each with the number of its covered events.
     pub fn iter(&self) -> impl Iterator<Item = (Log, u64)> + '_ {
         self.0.iter().map(|(log, upto)| (*log, *upto))
     }
 
-    /// The part that covers the servers' own logs.
+    /// A copy of this vector without the import logs, which hold history imported from another
+    /// chat.
     #[must_use]
     pub fn without_imports(&self) -> Self {
         self.iter().filter(|(log, _)| !log.origin.is_import()).collect()
     }
 
-    /// The number of logs.
+    /// The number of logs of which any events are covered.
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Whether it covers nothing.
+    /// Whether this vector covers no events.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Events that `self` covers and `other` does not.
+    /// The number of events that this vector covers and `other` does not.
     pub fn ahead_of(&self, other: &Self) -> u64 {
-        let ahead = self.0.iter().map(|(log, upto)| upto.saturating_sub(other.upto(*log)));
-        ahead.fold(0, u64::saturating_add)
+        let lead_per_log = self.0.iter().map(|(log, upto)| upto.saturating_sub(other.upto(*log)));
+        lead_per_log.fold(0, u64::saturating_add)
     }
 }
 
+/// Collects pairs of a log and its `upto`. If a log occurs more than once, the highest number wins.
 impl FromIterator<(Log, u64)> for Vector {
     fn from_iter<I: IntoIterator<Item = (Log, u64)>>(entries: I) -> Self {
         let mut vector = Self::new();
@@ -107,7 +115,7 @@ mod tests {
 
     fn vector() -> impl Strategy<Value = Vector> {
         prop::collection::vec((0u128..6, 0u64..9), 0..8).prop_map(|entries| {
-            entries.into_iter().map(|(o, upto)| (Log::of(Origin::new(o)), upto)).collect()
+            entries.into_iter().map(|(origin, upto)| (Log::of(Origin::new(origin)), upto)).collect()
         })
     }
 
@@ -135,9 +143,9 @@ mod tests {
         }
 
         #[test]
-        fn entries_that_cover_nothing_do_not_survive_the_wire(a in vector(), more in 0u128..9) {
+        fn entries_that_cover_nothing_do_not_survive_the_wire(a in vector(), origin in 0u128..9) {
             let mut padded = a.clone();
-            padded.0.entry(Log::of(Origin::new(more))).or_insert(0);
+            padded.0.entry(Log::of(Origin::new(origin))).or_insert(0);
             let bytes = postcard::to_allocvec(&padded).unwrap();
             prop_assert_eq!(postcard::from_bytes::<Vector>(&bytes).unwrap(), a);
         }
