@@ -1,5 +1,15 @@
-//! The wire formats between servers, and between a server and its clients. Their meaning is decided
-//! elsewhere.
+//! The wire formats: what servers and clients send each other, and how it is encoded. The code that
+//! acts on it is elsewhere.
+//!
+//! Everything travels in *frames*, each with a length, a *kind* number and a body. The frames that
+//! can occur on one type of stream form a *family*, which is an enum that implements [`Wire`].
+//!
+//! - [`framing`]: the length prefix, which splits a stream into frames
+//! - [`codec`]: the encoding of the kind and the body
+//! - [`frame`]: the frames between servers
+//! - [`membership`]: the bodies of the frames with which servers change the roster
+//! - [`session`]: a client's requests, and the items that a server sends to it
+//! - [`transfer`]: the frames that upload and download files
 
 pub mod codec;
 pub mod framing;
@@ -23,6 +33,8 @@ mod tests {
 
     #[test]
     fn reference_lists_every_kind_of_frame() {
+        // Checks that a generated table in `docs/reference/protocol.md` matches the doc comments of
+        // a family's variants. The arguments are the table's name, the family and the columns.
         macro_rules! check {
             ($section:literal, $family:ty, $($column:literal),+) => {
                 let mut table = Table::new(&["Kind", $($column),+]);

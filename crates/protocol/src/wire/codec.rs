@@ -1,15 +1,21 @@
-//! Frame encoding: one byte for the kind, followed by a postcard body.
+//! Encodes and decodes frames. A frame is one byte for its *kind*, followed by a body in postcard
+//! format. The length that precedes it on a stream is the job of `framing.rs`.
 //!
-//! An unknown kind is skipped by its length ([`DecodeError::Unknown`] is not a protocol violation),
-//! but a malformed body is a violation. A [`Raw`] body is passed on to the code that understands
-//! it. The stream reader checks the length against [`FRAME_BYTES_MAX`] before it allocates.
+//! The frames that can occur on one type of stream form a *family*, such as a client's requests.
+//! The `wire!` macro declares a family as an enum with one variant per kind, and implements
+//! [`Wire`] for it. Each variant holds a body, which is either a serde type or [`Raw`] bytes that
+//! other code decodes later.
+//!
+//! A receiver skips a frame of an unknown kind, so that newer versions can add kinds. A malformed
+//! body of a known kind is a protocol violation.
 
 use std::fmt;
 
-/// The maximum size of a frame in bytes, including its kind.
+/// The maximum size of a frame in bytes, including its kind. A stream's reader checks the announced
+/// length before it allocates.
 pub const FRAME_BYTES_MAX: usize = 1024 * 1024;
 
-/// Why a frame could not be decoded.
+/// Why a frame could not be decoded. Each variant holds the frame's kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DecodeError {
     /// The kind belongs to a newer version. Skip the frame.
@@ -29,7 +35,8 @@ impl fmt::Display for DecodeError {
 
 impl std::error::Error for DecodeError {}
 
-/// A family of frames.
+/// A family of frames: an enum with a variant for each kind of frame that one type of stream
+/// carries.
 pub trait Wire: Sized {
     /// Every kind number of the family, with its name.
     const KINDS: &'static [(u8, &'static str)];
@@ -37,22 +44,23 @@ pub trait Wire: Sized {
     /// The number of this frame's kind.
     fn kind(&self) -> u8;
 
-    /// Appends the body, without kind and length.
+    /// Appends the encoded body to `to`, without kind and length.
     fn encode_body(&self, to: &mut Vec<u8>);
 
-    /// Decodes a body of the given kind, which must be consumed entirely.
+    /// Decodes the body of a frame of the given kind. It allocates at most a small multiple of the
+    /// size of `body`.
     ///
     /// # Errors
-    /// See [`DecodeError`]. Allocation is limited to a small multiple of the size of `body`.
+    /// The kind is unknown, or the body is malformed or has trailing bytes.
     fn decode(kind: u8, body: &[u8]) -> Result<Self, DecodeError>;
 }
 
-/// The body of a frame.
+/// A type that can be the body of a frame: any serde type, or [`Raw`].
 pub(crate) trait Payload: Sized {
     /// Appends the encoded body to `to`.
     fn append(&self, to: &mut Vec<u8>);
 
-    /// Decodes an entire body.
+    /// Decodes an entire body. `kind` is only used in the error.
     fn parse(kind: u8, body: &[u8]) -> Result<Self, DecodeError>;
 }
 
@@ -66,11 +74,11 @@ impl<T: serde::Serialize + serde::de::DeserializeOwned> Payload for T {
     }
 }
 
-/// An undecoded body, which the wire layer does not interpret.
+/// The bytes of a body that this layer passes on without decoding them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Raw(pub Vec<u8>);
 
-// This bypasses serde, because the frame already gives the length.
+// The bytes are copied as they are. Serde would add their length, which the frame already has.
 impl Payload for Raw {
     fn append(&self, to: &mut Vec<u8>) {
         to.extend_from_slice(&self.0);
@@ -81,22 +89,26 @@ impl Payload for Raw {
     }
 }
 
-/// Declares an enum of newtype variants with their kind numbers, and its [`Wire`]. The variants'
-/// doc comments are the rows in `docs/reference/protocol.md`, so their links are relative to that page.
+/// Declares a family of frames: an enum of variants written as `kind => Variant(Body),`, and its
+/// implementation of [`Wire`].
+///
+/// The variants' doc comments are copied into tables in `docs/reference/protocol.md`. So their
+/// links are relative to that page, and a list item such as `- Cost: 5` fills the column of that
+/// name.
 macro_rules! wire {
-    ($(#[$doc:meta])* pub enum $name:ident {
-        $($(#[doc = $vdoc:literal])+ $number:literal => $variant:ident($payload:ty),)*
+    ($(#[$attribute:meta])* pub enum $name:ident {
+        $($(#[doc = $variant_doc:literal])+ $number:literal => $variant:ident($payload:ty),)*
     }) => {
-        $(#[$doc])*
+        $(#[$attribute])*
         #[derive(Clone, Debug, PartialEq, Eq, Hash)]
         pub enum $name {
-            $($(#[doc = $vdoc])+ $variant($payload),)*
+            $($(#[doc = $variant_doc])+ $variant($payload),)*
         }
 
         #[cfg(test)]
         impl $name {
-            /// The doc comments, in the order of `KINDS`.
-            pub(crate) const DOCS: &[&[&str]] = &[$(&[$($vdoc),+],)*];
+            /// The lines of each variant's doc comment, in the order of `KINDS`.
+            pub(crate) const DOCS: &[&[&str]] = &[$(&[$($variant_doc),+],)*];
         }
 
         impl $crate::wire::Wire for $name {
@@ -125,15 +137,20 @@ macro_rules! wire {
 }
 pub(crate) use wire;
 
+/// Appends `body` to `to` in postcard format.
 fn append<T: serde::Serialize>(body: &T, to: &mut Vec<u8>) {
-    let before = to.len();
+    let previous_len = to.len();
+
+    // `to_extend` takes the vector by value, and returns it only on success.
     match postcard::to_extend(body, std::mem::take(to)) {
         Ok(bytes) => *to = bytes,
-        // Postcard cannot fail when writing plain data to a vector.
-        Err(_) => debug_assert_eq!(before, 0, "a frame that cannot be encoded"),
+        // Postcard cannot fail when writing plain data to a vector. If it did, whatever was in `to`
+        // would be lost.
+        Err(_) => debug_assert_eq!(previous_len, 0, "a frame that cannot be encoded"),
     }
 }
 
+/// Decodes a body in postcard format. Trailing bytes make it malformed.
 fn parse<T: serde::de::DeserializeOwned>(kind: u8, body: &[u8]) -> Result<T, DecodeError> {
     match postcard::take_from_bytes(body) {
         Ok((value, [])) => Ok(value),

@@ -1,9 +1,13 @@
-//! Stream framing for clients and servers: a big-endian `u32` length (of kind and body), a `u8`
-//! kind, then the body. The caller does the I/O and buffering.
+//! Splits a byte stream into frames, for both clients and servers. The caller does the I/O and the
+//! buffering.
+//!
+//! Each frame starts with a *length prefix*: a big-endian `u32` that counts the bytes after it.
+//! Those are one byte for the frame's kind, and then its body. For example, `00 00 00 03 01 68 69`
+//! is a frame of kind 1 with the body "hi".
 
 use super::FRAME_BYTES_MAX;
 
-/// The size of the length prefix.
+/// The size of the length prefix, in bytes.
 pub const LENGTH_BYTES: usize = 4;
 
 /// An invalid length prefix. This is a protocol violation, so close the connection.
@@ -20,25 +24,34 @@ pub enum BadLength {
     Empty,
 }
 
-/// Returns the length of the first frame's kind and body once it has arrived completely. A length
-/// above `max` is rejected before anything is buffered for it.
+/// Checks whether `bytes` starts with a complete frame. Returns the frame's length without its
+/// prefix, or `None` if more bytes must arrive first.
 ///
 /// # Errors
-/// See [`BadLength`].
+/// The announced length is 0 or above `max`. This is reported as soon as the prefix has arrived, so
+/// that the caller never buffers an oversized body.
 pub fn complete_frame_len(bytes: &[u8], max: usize) -> Result<Option<usize>, BadLength> {
-    let Some(head) = bytes.first_chunk::<LENGTH_BYTES>() else { return Ok(None) };
-    let announced = u32::from_be_bytes(*head);
-    match usize::try_from(announced).unwrap_or(usize::MAX) {
-        0 => Err(BadLength::Empty),
-        length if length > max => Err(BadLength::TooLong { length: announced, max }),
-        length => Ok((bytes.len() - LENGTH_BYTES >= length).then_some(length)),
+    let Some(prefix) = bytes.first_chunk::<LENGTH_BYTES>() else { return Ok(None) };
+    let announced = u32::from_be_bytes(*prefix);
+    let length = usize::try_from(announced).unwrap_or(usize::MAX);
+    if length == 0 {
+        return Err(BadLength::Empty);
     }
+    if length > max {
+        return Err(BadLength::TooLong { length: announced, max });
+    }
+
+    let arrived = bytes.len() - LENGTH_BYTES;
+    Ok((arrived >= length).then_some(length))
 }
 
-/// The prefix for a frame of `length` bytes of kind and body, or `None` if that is too long.
+/// The prefix for a frame whose kind and body have `length` bytes, or `None` if that exceeds
+/// [`FRAME_BYTES_MAX`].
 pub fn length_prefix(length: usize) -> Option<[u8; LENGTH_BYTES]> {
-    let written = u32::try_from(length).ok().filter(|_| length <= FRAME_BYTES_MAX);
-    written.map(u32::to_be_bytes)
+    if length > FRAME_BYTES_MAX {
+        return None;
+    }
+    u32::try_from(length).ok().map(u32::to_be_bytes)
 }
 
 #[cfg(test)]

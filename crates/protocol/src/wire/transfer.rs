@@ -1,8 +1,14 @@
-//! The protocol that transfers one file's parts over one stream, for native clients and between
-//! servers. Browsers do the same over HTTP.
+//! The protocol that uploads or downloads one file over one stream. Native clients use it, and so
+//! do servers that fetch a file from each other. Browsers do the same over HTTP.
 //!
-//! The requester opens the stream with a ticket. The server handles requests in order, so they can be
-//! pipelined. After a refusal it closes the stream.
+//! A file belongs to one message, and travels in *parts* ([`Part`]): the pieces of its contents,
+//! the list of their hashes, and perhaps a thumbnail. The *requester* opens the stream with a
+//! *ticket*, which is a signed permission to transfer that file. To download, it then gets the
+//! parts. To upload, it puts the parts that the server lacks, and polls until the file is
+//! replicated.
+//!
+//! The server handles requests in order, so they can be pipelined. After a refusal it closes the
+//! stream.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,8 +27,9 @@ wire! {
         /// Requests a part. The server waits briefly for one that it is still fetching.
         /// - Response: `Data`
         2 => Get(Part),
-        /// If the server has every part, it waits up to 2 s for the file to be replicated. Without a majority, or
-        /// at a site without a vote, the refusal `Unavailable` follows a status of `stored`.
+        /// If the server has every part, it waits up to 2 s for the file to be replicated. Without
+        /// a majority, or at a site without a vote, the refusal `Unavailable` follows a status of
+        /// `stored`.
         /// - Response: `Status`
         3 => Poll(()),
     }
@@ -40,22 +47,25 @@ wire! {
     }
 }
 
-/// The reasons with which a poll is refused as unavailable, although the whole file is stored.
+/// The reason with which a `Poll` is refused as `Unavailable` if the server has the whole file, but
+/// can't replicate it for lack of a majority. "It" is the server.
 pub const STORED_WITHOUT_MAJORITY: &str =
     "it has the file, but can't reach a majority of the servers";
-/// See [`STORED_WITHOUT_MAJORITY`].
+/// Like [`STORED_WITHOUT_MAJORITY`], for a server at a *site* (a group of servers at another
+/// location) that has no vote.
 pub const STORED_AT_SITE: &str = "it has the file, and will pass it on to the main site";
 
-/// A part and its contents.
+/// One part of a file, with its contents.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PartData {
-    /// The part.
+    /// Which part this is.
     pub part: Part,
-    /// Its contents.
+    /// The part's contents.
     #[serde(with = "serde_bytes")]
     pub bytes: Vec<u8>,
 }
 
+/// Shows only the size of the contents.
 impl std::fmt::Debug for PartData {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{:?}, {} bytes", self.part, self.bytes.len())
@@ -67,9 +77,9 @@ impl std::fmt::Debug for PartData {
 pub struct TransferStatus {
     /// The parts that this server lacks, in the order in which to send them.
     pub missing: Vec<Part>,
-    /// How far the file has got in the cluster.
+    /// The state of the file in the whole cluster, such as uploading, stored or replicated.
     pub state: FileState,
-    /// How many reachable servers hold it whole.
+    /// How many reachable servers have the whole file.
     pub replicas: u16,
 }
 
@@ -103,7 +113,7 @@ pub enum RefusalCode {
     Forbidden,
     /// The ticket has expired. Request a new one.
     Expired,
-    /// The message was deleted or has expired.
+    /// The file's message was deleted or has expired.
     Deleted,
     /// The request is malformed, or the bytes don't match the message's hash.
     Invalid,
@@ -111,6 +121,6 @@ pub enum RefusalCode {
     Incomplete,
     /// This server has no space for the file. Another may have.
     NoSpace,
-    /// This server can't serve it now. Try another, or the same one later.
+    /// This server can't serve the request now. Try another server, or the same one later.
     Unavailable,
 }

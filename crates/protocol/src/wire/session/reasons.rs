@@ -1,14 +1,21 @@
-//! Machine-readable rejection reasons.
+//! The machine-readable reasons for which a server rejects a request.
 //!
-//! Programs of the first release drop the connection on an unknown [`Code`], so that list never
-//! grows. This one does: an unknown number decodes as [`ErrorReason::Other`]. Each reason maps to the
-//! closest code, which is what those programs receive. `docs/reference/errors.md` has the list.
+//! There are two lists. A [`Code`] is coarse, and every rejection has one. Programs of the first
+//! release drop the connection on an unknown code, so no code can be added. An [`ErrorReason`] can
+//! be more specific, and new ones can be added, because an unknown number decodes as
+//! [`ErrorReason::Other`].
+//!
+//! Each reason maps to the closest code, which is all that older programs see. For example, both
+//! `NoSuchRoom` and `NoSuchPerson` have the code `Unknown`. Each code also has a general reason of
+//! the same name. `docs/reference/errors.md` is generated from the list in this file.
 
 use serde::{Deserialize, Serialize};
 
 use super::Code;
 
 /// Defines [`ErrorReason`] from rows of the form `number Variant "keyword" => Code, "meaning";`.
+/// The number is sent on the wire, the keyword is for scripts, and the meaning is the
+/// documentation.
 macro_rules! reasons {
     ($($number:literal $reason:ident $keyword:literal => $code:ident, $meaning:literal;)+) => {
         /// Why a request was rejected.
@@ -25,7 +32,7 @@ macro_rules! reasons {
             /// All reasons that this version knows.
             pub const ALL: &[Self] = &[$(Self::$reason,)+];
 
-            /// Its number on the wire, which is never reused.
+            /// The reason's number on the wire. Numbers are never reused.
             pub const fn number(self) -> u16 {
                 match self {
                     $(Self::$reason => $number,)+
@@ -33,7 +40,7 @@ macro_rules! reasons {
                 }
             }
 
-            /// Its keyword, for scripts.
+            /// The reason's keyword for scripts, such as `no-such-room`.
             pub const fn word(self) -> &'static str {
                 match self {
                     $(Self::$reason => $keyword,)+
@@ -41,6 +48,7 @@ macro_rules! reasons {
                 }
             }
 
+            /// The reason's description in the reference.
             const fn meaning(self) -> &'static str {
                 match self {
                     $(Self::$reason => $meaning,)+
@@ -70,7 +78,7 @@ macro_rules! reasons {
 }
 
 reasons! {
-    // The codes themselves.
+    // The general reasons, one for each code. They must come first: see `From<Code>` below.
     1 Invalid "invalid" => Invalid, "The request is invalid.";
     2 Unknown "unknown" => Unknown, "The requested item does not exist.";
     3 Forbidden "forbidden" => Forbidden, "You don't have permission to do that.";
@@ -92,8 +100,8 @@ reasons! {
     18 JoinFirst "join-first" => Forbidden, "You must join that room first.";
     19 PersonNotIn "person-not-in" => Invalid, "That user is not in the room.";
     20 PersonIn "person-in" => Conflict, "That user is already in the room.";
-    // A program that resends a message after a failover infers from the code `Kicked` that no
-    // server will accept it.
+    // This has the code `Kicked`, although the user is still in the room. That code tells a program
+    // that resends a message after a failover that no server will accept the message.
     21 CannotWrite "cannot-write" => Kicked, "You can't post in that room.";
     22 ByInvitation "by-invitation" => Forbidden, "The room is private.";
     23 Banned "banned" => Kicked, "You are banned from the room.";
@@ -117,10 +125,11 @@ reasons! {
 impl ErrorReason {
     /// Whether this reason is more specific than its [`Code`].
     pub fn is_finer(self) -> bool {
-        Self::from(Code::from(self)) != self
+        let general_reason = Self::from(Code::from(self));
+        general_reason != self
     }
 
-    /// The table of `docs/reference/errors.md`.
+    /// The Markdown table of all reasons, as it appears in `docs/reference/errors.md`.
     pub fn table() -> String {
         let mut table = String::from("| `why` | meaning | number | code |\n|---|---|---|---|");
         for reason in Self::ALL {
@@ -142,12 +151,12 @@ impl From<ErrorReason> for u16 {
     }
 }
 
-/// The reason implied by a rejection that has only a code.
+/// Gives the general reason for a code, for a rejection that has nothing more specific.
 impl From<Code> for ErrorReason {
     fn from(code: Code) -> Self {
         // The list starts with one reason for each code, so the first match is the general one.
-        let nearest = Self::ALL.iter().find(|reason| Code::from(**reason) == code);
-        nearest.copied().unwrap_or(Self::Other)
+        let general_reason = Self::ALL.iter().find(|reason| Code::from(**reason) == code);
+        general_reason.copied().unwrap_or(Self::Other)
     }
 }
 
@@ -181,9 +190,9 @@ mod tests {
 
     #[test]
     fn every_code_is_a_reason_of_the_same_name() {
-        let plain = ErrorReason::ALL.iter().filter(|reason| !reason.is_finer());
+        let general = ErrorReason::ALL.iter().filter(|reason| !reason.is_finer());
         let names =
-            plain.map(|reason| (format!("{reason:?}"), format!("{:?}", Code::from(*reason))));
+            general.map(|reason| (format!("{reason:?}"), format!("{:?}", Code::from(*reason))));
         let names: Vec<(String, String)> = names.collect();
         assert!(
             names.len() == 13 && names.iter().all(|(reason, code)| reason == code),

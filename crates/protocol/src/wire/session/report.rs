@@ -1,5 +1,8 @@
-//! A server's status as JSON, for `chatty status --json` and the `/live.json` behind the cluster
-//! page. Scripts rely on the field names.
+//! A server's [`Status`] in the form that is serialized as JSON, for `chatty status --json` and for
+//! `/live.json`, from which the web page about the cluster gets its data.
+//!
+//! The caller asks each server for its status, and builds a [`ServerReport`] from the answer or the
+//! error. IDs and states become strings. Scripts rely on the field names, so those must not change.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,10 +22,10 @@ pub struct ServerReport {
     pub address: String,
     /// The server's [state](super::ServerState), or `down`.
     pub state: String,
-    /// Why the server did not answer.
+    /// Why the server did not answer, or `None` if it did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// The server's answer, if it gave one.
+    /// The server's answer, if it gave one. In JSON, its fields appear beside those above.
     #[serde(flatten)]
     pub report: Option<Report>,
 }
@@ -32,24 +35,25 @@ pub struct ServerReport {
 pub struct Report {
     /// The ID of the server's disk.
     pub disk: String,
-    /// The health of its disk.
+    /// The health of the server's disk: `sound`, `lossy` or `rolled back`.
     pub standing: String,
     /// The ID of the server's current run.
     pub origin: String,
-    /// Seconds since it started.
+    /// The seconds since the server started.
     pub uptime_s: u64,
     /// The number of attached clients.
     pub sessions: u32,
-    /// Events that linked servers hold and that are not on its disk yet.
+    /// The number of events that linked servers hold and that are not on this server's disk yet.
     pub lag: u64,
-    /// Whole days until its certificate expires, negative if it has expired.
+    /// The whole days until the server's certificate expires: negative if it has expired, and
+    /// `None` if unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate_days_left: Option<i64>,
     /// The links to all other servers.
     pub links: Vec<LinkReport>,
-    /// How many events of each log are on its disk, by the log's origin.
+    /// How many events of each log are on the server's disk, by the log's origin.
     pub vector: BTreeMap<String, u64>,
-    /// Each room's timeline.
+    /// A summary of each room's timeline.
     pub rooms: Vec<RoomReport>,
 }
 
@@ -58,38 +62,51 @@ pub struct Report {
 pub struct LinkReport {
     /// The other server.
     pub server: String,
-    /// The state of the link.
+    /// The state of the link: `up`, `suspect` or `down`.
     pub state: String,
-    /// Round trip in milliseconds, smoothed.
+    /// The smoothed round-trip time in milliseconds, or 0 if it has not been measured.
     pub rtt_ms: f64,
     /// How many events the other server holds that this one lacks.
     pub behind: u64,
 }
 
-/// A room's timeline: see [`RoomDigest`].
+/// A summary of a room's timeline: see [`RoomDigest`].
 #[derive(Clone, Debug, Serialize)]
 pub struct RoomReport {
     /// The room's name.
     pub room: String,
     /// The number of messages that the room shows.
     pub messages: u64,
-    /// The room's checksum in hexadecimal.
+    /// A hash of the room's messages, in hexadecimal. It is equal on servers that show the same
+    /// messages.
     pub digest: String,
 }
 
 impl ServerReport {
-    /// Builds a report from a server's name, address and response or error.
+    /// Builds a server's report. `answer` is its status, or the reason why it gave none. `now_ms`
+    /// is the current Unix time, from which the certificate's remaining days are counted.
     pub fn of(
         server: String,
         address: String,
         answer: Result<Status, String>,
         now_ms: u64,
     ) -> Self {
-        let (state, reason, report) = match answer {
-            Ok(status) => (status.state.to_string(), None, Some(Report::of(&status, now_ms))),
-            Err(reason) => ("down".to_owned(), Some(reason), None),
-        };
-        Self { server, address, state, reason, report }
+        match answer {
+            Ok(status) => Self {
+                server,
+                address,
+                state: status.state.to_string(),
+                reason: None,
+                report: Some(Report::of(&status, now_ms)),
+            },
+            Err(reason) => Self {
+                server,
+                address,
+                state: "down".to_owned(),
+                reason: Some(reason),
+                report: None,
+            },
+        }
     }
 }
 
@@ -103,7 +120,9 @@ impl Report {
             uptime_s: status.uptime_s,
             sessions: status.sessions,
             lag: status.lag,
-            certificate_days_left: status.certificate_ends_ms.map(|ms| days_left(ms, now_ms)),
+            certificate_days_left: status
+                .certificate_ends_ms
+                .map(|expires_ms| days_left(expires_ms, now_ms)),
             links: status.links.iter().map(link_report).collect(),
             vector: vector.collect(),
             rooms: status.rooms.iter().map(room_report).collect(),
@@ -115,7 +134,7 @@ fn link_report(link: &LinkStatus) -> LinkReport {
     LinkReport {
         server: link.server.to_string(),
         state: link.state.to_string(),
-        rtt_ms: ms(link.rtt_micros),
+        rtt_ms: micros_to_ms(link.rtt_micros),
         behind: link.behind,
     }
 }
@@ -129,13 +148,17 @@ fn room_report(room: &RoomDigest) -> RoomReport {
 }
 
 /// Converts microseconds to milliseconds, with at most three decimal places.
-fn ms(micros: u64) -> f64 {
-    (Duration::from_micros(micros).as_secs_f64() * 1e6).round() / 1e3
+fn micros_to_ms(micros: u64) -> f64 {
+    // Rounding removes the floating-point error of the detour through seconds.
+    let whole_micros = (Duration::from_micros(micros).as_secs_f64() * 1e6).round();
+    whole_micros / 1e3
 }
 
-fn days_left(ends_ms: u64, now_ms: u64) -> i64 {
+/// The days from now until a certificate expires, rounded down. So the result is -1 as soon as the
+/// certificate has expired.
+fn days_left(expires_ms: u64, now_ms: u64) -> i64 {
     let signed = |ms: u64| i64::try_from(ms).unwrap_or(i64::MAX);
-    signed(ends_ms).saturating_sub(signed(now_ms)).div_euclid(DAY_MS)
+    signed(expires_ms).saturating_sub(signed(now_ms)).div_euclid(DAY_MS)
 }
 
 #[cfg(test)]
@@ -145,7 +168,7 @@ mod tests {
     #[test]
     fn a_round_trip_has_no_more_digits_than_were_measured() {
         assert_eq!(
-            [724, 57, 1_001].map(|micros| ms(micros).to_string()),
+            [724, 57, 1_001].map(|micros| micros_to_ms(micros).to_string()),
             ["0.724", "0.057", "1.001"]
         );
     }
@@ -154,8 +177,12 @@ mod tests {
     fn days_left_is_negative_once_expired() {
         const DAY_MS: u64 = 86_400_000;
         let now = 100 * DAY_MS;
-        let left = |ends_ms| days_left(ends_ms, now);
-        assert_eq!(left(now - 1), -1, "past is past");
+        let left = |expires_ms| days_left(expires_ms, now);
+        assert_eq!(
+            left(now - 1),
+            -1,
+            "a millisecond after the expiry, the result is already negative"
+        );
         assert_eq!(left(now - DAY_MS), -1);
         assert_eq!((left(now), left(now + DAY_MS - 1), left(now + DAY_MS)), (0, 0, 1));
         assert_eq!(left(0), -100);

@@ -1,5 +1,16 @@
-//! Client requests, and the types in them that applications also use: [`Target`], [`Level`],
-//! [`Mode`] and [`CloseMode`].
+//! The requests that a client sends to a server. [`Request`] lists them. This file also has their
+//! limits, and the types in them that applications use too: [`Target`], [`Level`], [`Mode`] and
+//! [`CloseMode`].
+//!
+//! A request's body takes one of three forms:
+//!
+//! - Sending a message, and the requests about the session or the server, have types in this file.
+//! - The other requests of the first release have a [`Raw`] body, which a type in `features`
+//!   decodes.
+//! - Every newer request is a [`Request::Feature`], whose number selects the type in `features`.
+//!
+//! A room is *open* in a session if the session receives its new entries. That is separate from
+//! membership, which belongs to the account and outlasts the session.
 
 use std::fmt;
 
@@ -16,19 +27,20 @@ use super::id_and_name;
 pub const PAGE_LINES_MAX: u32 = 500;
 /// The maximum number of rooms that one session may have open.
 pub const ROOMS_OPEN_MAX: usize = 256;
-/// The maximum number of entries that one request may mark as shown.
+/// The maximum number of timeline entries that one request may mark as displayed to the user.
 pub const MARKS_MAX: usize = 512;
-/// The largest request after the attach, in bytes. A server closes the connection when it gets a larger one.
+/// The maximum size of a request after the attach, in bytes. A server closes the connection when it
+/// gets a larger one.
 pub const REQUEST_BYTES_MAX: usize = 64 << 10;
 
 /// Where a message goes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Target {
-    /// The room with this name or id. See [`by_id`](super::by_id).
+    /// A room, given by its name or by a reference that [`by_id`](super::by_id) has built.
     Room(String),
-    /// To the holder of that nick.
+    /// The user who has this nickname.
     Nick(String),
-    /// To that account (a retry of a message whose target is known already).
+    /// The user with this account. A retry uses this once the nickname has been resolved.
     Account(AccountId),
 }
 
@@ -36,7 +48,10 @@ impl Target {
     /// The room's name, or `None` if the target is a user.
     pub fn room_name(&self) -> Option<&str> {
         match self {
-            Self::Room(room_ref) => Some(id_and_name(room_ref).1),
+            Self::Room(room_ref) => {
+                let (_id, name) = id_and_name(room_ref);
+                Some(name)
+            }
             Self::Nick(_) | Self::Account(_) => None,
         }
     }
@@ -55,9 +70,11 @@ pub enum Level {
 }
 
 wire! {
-    /// A client request. Most are a number and bytes that a feature in `features` decodes.
-    /// Only messages and requests about the session or the server have types here, since they
-    /// belong to no feature. All newer feature requests are a [`Request::Feature`].
+    /// A request that a client sends to a server.
+    ///
+    /// The variants' doc comments are copied into `docs/reference/protocol.md`. "Response" names
+    /// the item that answers the request. "Cost" is what the request counts against the client's
+    /// rate limit, in which a message costs 1.
     pub enum Request {
         /// Start a session, with the client's identity and cursor.
         /// - Response: `Welcome`
@@ -110,11 +127,13 @@ wire! {
         /// - Response: `Pong`
         /// - Cost: 1
         13 => Ping(Plain),
-        /// Mark messages as shown. Direct messages are no longer pending, and rooms are read up to that point.
+        /// Mark messages as shown. Direct messages are no longer pending, and rooms are read up to
+        /// that point.
         /// - Response: `Done`
         /// - Cost: 5
         14 => Mark(Raw),
-        /// End the session and close the connection. There is no grace period, as there is after a lost connection.
+        /// End the session and close the connection. There is no grace period, as there is after a
+        /// lost connection.
         /// - Response: A final `Token`
         15 => Detach(Plain),
         /// Read and check the server's whole disk. Works without `Attach`.
@@ -125,62 +144,67 @@ wire! {
         /// - Response: `Done`
         /// - Cost: 20
         17 => Keep(Raw),
-        /// Declare that no person is reading this session. Only valid before `Attach`. Direct messages that are
-        /// delivered to it stay unread.
+        /// Declare that no person is reading this session. Only valid before `Attach`. Direct
+        /// messages that are delivered to it stay unread.
         /// - Response: None
         18 => Unattended(Plain),
         /// Any request added after the first release, identified by its number.
-        /// - Response: `Done`, `Page`, `Rooms` or `RoomOpened`, plus a `RawUpdate` for any data that it requests
+        /// - Response: `Done`, `Page`, `Rooms` or `RoomOpened`, plus a `RawUpdate` for any data
+        ///   that it requests
         /// - Cost: 1 to 80. A group costs 40, plus 20 per member.
         19 => Feature(RawRequest),
     }
 }
 
-/// The first request of a connection, apart from [`Request::Unattended`].
+/// The request that starts a session. Only a few requests, such as [`Request::Unattended`] and
+/// [`Request::Status`], may come before it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Attach {
     /// The client's [`CLIENT_MINOR`](super::CLIENT_MINOR).
     pub minor: u16,
-    /// The newest token of the account ([`crate::types::token::Token`]); without one a new guest account
-    /// is made.
+    /// The account's newest sealed [`Token`](crate::types::token::Token). If this is empty, the
+    /// server creates a guest account.
     #[serde(with = "serde_bytes")]
     pub token: Vec<u8>,
     /// The name to use. `None` keeps the account's name.
     pub nick: Option<String>,
-    /// What this client has seen: everything in its rooms that this covers. Empty: nothing.
+    /// What the client has already seen: every event in its rooms that this vector covers. An empty
+    /// vector means that it has seen nothing.
     pub cursor: Vector,
-    /// The rooms that the client had open and since when, to resume them.
+    /// The rooms that were open in the previous session, which the server should reopen.
     pub rooms: Vec<Opened>,
-    /// Whether direct messages are shown by this client (they are then sent to it).
+    /// Whether the server should send the account's direct messages to this session.
     pub direct: Direct,
 }
 
 /// Whether a session receives its account's direct messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub enum Direct {
-    /// It does not, as for a program that only sends or queries.
+    /// The session receives none. This suits a program that only sends or queries.
     #[default]
     Ignore,
-    /// It receives new ones, and unread ones at its first attach.
+    /// The session receives new direct messages, and at the client's first attach also the unread
+    /// ones.
     Take,
 }
 
-/// A room a client has open.
+/// A room that was open in the client's previous session.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Opened {
-    /// Its name.
+    /// The room's name.
     pub room: String,
-    /// When it was opened, as reported by [`OpenedRoom::since`](super::OpenedRoom::since). A user
-    /// who was kicked since stays out regardless of this value.
+    /// When the room was opened, as reported by [`OpenedRoom::since`](super::OpenedRoom::since). A
+    /// user who has been kicked since then stays out, whatever this value says.
     pub since: Hlc,
 }
 
-/// How a session takes part in a room.
+/// Whether opening a room also makes the account a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Mode {
-    /// Join: the account stays a member until it leaves or is kicked.
+    /// The account joins, and stays a member until it leaves or is kicked.
     Join,
-    /// Watch for the duration of the session. A kicked user must join again first.
+    /// The session only watches the room, for as long as the session lasts. A kicked user must join
+    /// again first.
     Watch,
 }
 
@@ -189,7 +213,7 @@ pub enum Mode {
 pub enum CloseMode {
     /// The account leaves, and its other sessions are notified. Succeeds if it has already left.
     Leave,
-    /// Only this session closes the room.
+    /// The membership stays as it is. Only this session closes the room.
     Keep,
 }
 
@@ -197,11 +221,11 @@ pub enum CloseMode {
 /// request is answered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Send {
-    /// Answered by [`Sent`](super::Sent).
+    /// The ID that the response, [`Sent`](super::Sent), carries.
     pub request: RequestId,
     /// The recipient.
     pub to: Target,
-    /// The message's id, which is the same on every retry.
+    /// The message's ID, which is the same on every retry.
     pub mid: Mid,
     /// The text.
     pub text: String,
@@ -212,17 +236,18 @@ pub struct Send {
 /// An encoded feature request. The code in `features` interprets its number and bytes.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RawRequest {
-    /// The id that the response carries.
+    /// The ID that the response carries.
     pub request: RequestId,
-    /// The idempotency id of a change, which is the same on every retry.
+    /// If the request changes something, the ID by which the server recognizes a retry of it.
     pub mid: Mid,
-    /// The type of the request.
+    /// The number of the request's type.
     pub number: u16,
     /// The payload, encoded by the feature.
     #[serde(with = "serde_bytes")]
     pub what: Vec<u8>,
 }
 
+// The released name of this type.
 #[doc(hidden)]
 pub use RawRequest as Asked;
 
@@ -234,9 +259,10 @@ impl fmt::Debug for RawRequest {
     }
 }
 
-/// A request without arguments.
+/// A body that has only a request ID. Requests without arguments use it, and so does the response
+/// `Done`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Plain {
-    /// The id that the response carries.
+    /// The ID that matches a response to its request.
     pub request: RequestId,
 }

@@ -1,4 +1,8 @@
-//! A server's view of itself and its peers.
+//! The responses with which a server describes itself to an operator's tools.
+//!
+//! [`Status`] answers the request of the same name, as sent by `chatty status`. It describes the
+//! server, its *links* (its connections to the other servers) and what is on its disk. [`Verified`]
+//! answers `Verify`, which makes the server read and check its whole disk.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,49 +11,52 @@ use crate::types::id::{Origin, RequestId, ServerId, ServerName};
 use crate::types::server::{LinkState, ServerState};
 use crate::types::vector::Vector;
 
-/// A server's status.
+/// A server's status. If `rooms` is too long for one frame, the server sends several of these,
+/// which repeat all other fields.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Status {
     /// The request that this answers.
     pub request: RequestId,
     /// The server's name.
     pub server: ServerName,
-    /// Its disk.
+    /// The ID of the server's disk.
     pub disk: ServerId,
-    /// Its run.
+    /// The ID of the server's current run.
     pub origin: Origin,
-    /// Its state.
+    /// What the server can do now, such as whether it accepts clients and writes.
     pub state: ServerState,
-    /// The health of its disk.
+    /// The health of the server's disk.
     pub standing: DiskHealth,
-    /// Every other server of the configuration.
+    /// The link to each server that this one should be connected to, even if that link is down.
     pub links: Vec<LinkStatus>,
-    /// What it holds on disk.
+    /// The events on the server's disk.
     pub vector: Vector,
-    /// A checksum of each room's timeline, equal on servers that show the same messages.
+    /// A summary of each room's timeline.
     pub rooms: Vec<RoomDigest>,
     /// Whether another item of the same request continues `rooms`.
     pub more: bool,
-    /// Events that linked servers hold and that are not on its disk yet.
+    /// The number of events that linked servers hold and that are not on this server's disk yet.
     pub lag: u64,
-    /// Clients attached.
+    /// The number of attached clients.
     pub sessions: u32,
-    /// Seconds since it started.
+    /// The seconds since the server started.
     pub uptime_s: u64,
-    /// When its certificate expires, in Unix milliseconds. Unknown until the driver reports it.
+    /// When the server's certificate expires, in Unix milliseconds. It is `None` until the server's
+    /// networking code has passed that time to the core.
     pub certificate_ends_ms: Option<u64>,
 }
 
-/// The progress of a verification, sent about once a second and at the end.
+/// The progress of a check of the server's disk. It is sent about once a second, and at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Verified {
     /// The request that this answers.
     pub request: RequestId,
     /// How many events have been verified so far.
     pub events: u64,
-    /// Whether this is the end.
+    /// Whether the check has finished.
     pub done: bool,
-    /// A description of any damage. The server removes it and refetches the data from its peers.
+    /// A description of the damage, if any was found. The server removes damaged data, and fetches
+    /// it again from its peers.
     pub damage: Option<String>,
 }
 
@@ -58,20 +65,22 @@ pub struct Verified {
 pub struct LinkStatus {
     /// The other server.
     pub server: ServerName,
-    /// Its state.
+    /// Whether the other server is connected and responding.
     pub state: LinkState,
-    /// Round trip in microseconds, smoothed; 0 if not measured.
+    /// The smoothed round-trip time in microseconds, or 0 if it has not been measured.
     pub rtt_micros: u64,
-    /// Events it holds that are not here yet.
+    /// The number of events that the other server holds and this one still lacks.
     pub behind: u64,
 }
 
-/// The digest of a room's timeline.
+/// A summary of a room's timeline. It is equal on servers that show the same messages, so operators
+/// can compare servers with it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RoomDigest {
-    /// The room's name; all direct messages together are one entry, `direct messages`.
+    /// The room's name. All direct messages and rooms that are not visible to everyone are combined
+    /// into one entry, named `direct messages`.
     pub room: String,
-    /// Messages shown in it.
+    /// The number of messages that the room shows.
     pub messages: u64,
     /// An order-independent hash of the messages' identities, keys and contents.
     pub digest: u64,

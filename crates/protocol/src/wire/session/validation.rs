@@ -1,5 +1,12 @@
-//! Validates names and texts with user-facing error messages, and encodes references to rooms by
-//! id.
+//! Validates the texts, room names and nicknames in requests. Clients and servers share these
+//! rules.
+//!
+//! Each check has two forms, and both return an error message for the user. `validate_…` returns a
+//! [`Text`], which can be translated, and `check_…` returns only its English form.
+//!
+//! This file also defines the *room reference*, the string by which a request names a room. It is
+//! either a name, such as `tea`, or an ID and a name, as in `#<room ID> tea`. A valid name can't be
+//! mistaken for the second form, because it has no spaces and never starts with `#`.
 
 use crate::text;
 use crate::types::event::TEXT_BYTES_MAX;
@@ -11,15 +18,19 @@ use crate::types::translatable::Text;
 pub const NICK_CHARS_MAX: usize = 32;
 /// The maximum length of a room's name, in characters.
 pub const ROOM_CHARS_MAX: usize = 64;
-/// The maximum length of a room reference in a request, in bytes. This is the length of the longest
-/// room name, since a character takes up to four bytes.
+/// The maximum length of a room reference, in bytes. It is that of the longest room name, since a
+/// character takes up to four bytes.
 const ROOM_BYTES_MAX: usize = 4 * ROOM_CHARS_MAX;
 /// The maximum length of a topic or a kick reason, in bytes.
 pub const TOPIC_BYTES_MAX: usize = 1024;
 
+/// The characters that can't start a room name or a nick, because they would make it look like a
+/// `#room`, a `@user`, a `/command` or an `-option`.
+const RESERVED_PREFIXES: [char; 4] = ['#', '@', '/', '-'];
+
 /// Validates a message's text and returns a user-facing error if it is empty or too long.
 pub fn check_text(text: &str) -> Result<(), String> {
-    Ok(validate_text(text)?)
+    validate_text(text).map_err(String::from)
 }
 
 /// Like [`check_text`], with an error that can be translated.
@@ -42,9 +53,9 @@ pub fn validate_text(text: &str) -> Result<(), Text> {
 /// Validates a room name.
 ///
 /// # Errors
-/// What is wrong with it and how to fix it.
+/// A message for the user that says what is wrong with the name.
 pub fn check_room(name: &str) -> Result<(), String> {
-    Ok(validate_room(name)?)
+    validate_room(name).map_err(String::from)
 }
 
 /// Like [`check_room`], with an error that can be translated.
@@ -63,7 +74,9 @@ pub fn validate_room(name: &str) -> Result<(), Text> {
         ));
     }
 
-    if let Some(mark) = name.chars().next().filter(|c| matches!(c, '#' | '@' | '/' | '-')) {
+    if let Some(mark) = name.chars().next()
+        && RESERVED_PREFIXES.contains(&mark)
+    {
         let rest = &name[mark.len_utf8()..];
         if mark == '@' {
             return Err(text!(
@@ -84,18 +97,16 @@ pub fn validate_room(name: &str) -> Result<(), Text> {
     reject_invisible_chars(name, "room")
 }
 
-/// Builds a reference that a request can use instead of a room's name to address the room by id,
-/// whatever its name is by then.
+/// Builds a room reference with an ID, which still finds the room if it has been renamed.
 ///
-/// The name follows the id, so that a server that does not know the room yet can create it and a
-/// rejection can mention it. If the name leaves no space for the id, only the name is used.
+/// The name follows the ID, so that a server that does not know the room yet can create it, and so
+/// that a rejection can mention it. If both together are too long, the reference is just the name.
 pub fn by_id(room: RoomId, name: &str) -> String {
     let room_ref = format!("#{room} {name}");
     if room_ref.len() <= ROOM_BYTES_MAX { room_ref } else { name.to_owned() }
 }
 
-/// Splits a room reference into its id, if it has one, and its name. A name has no spaces and never
-/// starts with `#`.
+/// Splits a room reference into its ID, if it has one, and its name. This reverses [`by_id`].
 pub fn id_and_name(room_ref: &str) -> (Option<RoomId>, &str) {
     if let Some(rest) = room_ref.strip_prefix('#')
         && let Some((id, name)) = rest.split_once(' ')
@@ -109,9 +120,9 @@ pub fn id_and_name(room_ref: &str) -> (Option<RoomId>, &str) {
 /// Validates a nick.
 ///
 /// # Errors
-/// What is wrong with it and how to fix it.
+/// A message for the user that says what is wrong with the name.
 pub fn check_nick(nick: &str) -> Result<(), String> {
-    Ok(validate_nick(nick)?)
+    validate_nick(nick).map_err(String::from)
 }
 
 /// Like [`check_nick`], with an error that can be translated.
@@ -136,14 +147,14 @@ pub fn validate_nick(nick: &str) -> Result<(), Text> {
             "a nick can't contain '~', which marks a nick that was taken"
         ));
     }
-    if nick.starts_with(['#', '@', '/', '-']) {
+    if nick.starts_with(RESERVED_PREFIXES) {
         return Err(text!("nick-bad-start", "a nick can't start with # @ / or -"));
     }
     reject_invisible_chars(nick, "nick")
 }
 
-/// Rejects spaces, control characters and invisible characters. `label` is the kind of name, for
-/// the error.
+/// Rejects spaces, control characters and invisible characters. `label` is "room" or "nick", and
+/// appears in the error message.
 fn reject_invisible_chars(name: &str, label: &str) -> Result<(), Text> {
     match name.chars().find(|c| is_invisible(*c)) {
         // A space is a common mistake, so it has its own code, for which the web app shows a
@@ -169,9 +180,10 @@ mod tests {
 
     #[test]
     fn names_and_texts_may_be_as_long_as_their_bounds() {
+        // Whether each of these lengths is accepted: 0, 1, the bound, and one more than the bound.
         let fits = |check: fn(&str) -> Result<(), String>, letter: &str, bound: usize| {
-            let of = |n| check(&letter.repeat(n)).is_ok();
-            [of(0), of(1), of(bound), of(bound + 1)]
+            let accepts = |n| check(&letter.repeat(n)).is_ok();
+            [accepts(0), accepts(1), accepts(bound), accepts(bound + 1)]
         };
         assert_eq!(fits(check_text, "x", TEXT_BYTES_MAX), [false, true, true, false]);
         assert_eq!(fits(check_room, "ä", ROOM_CHARS_MAX), [false, true, true, false]);
