@@ -1,16 +1,32 @@
-//! Reliable broadcast: every event of every log reaches every connected server exactly once.
+//! Reliable broadcast: every event of every log reaches every connected server, which applies it
+//! exactly once. This file has the layer's state, [`Broadcast`], and its entry points. The server's
+//! `Node` owns it.
 //!
-//! Events are *pushed*: a server relays each event to its peers when it first receives it (eager reliable broadcast,
-//! Cachin, Guerraoui and Rodrigues, algorithm 3.3). A peer that pushes a log to this server is a *feed* of that log.
-//! To limit duplicates, the receiver prunes each log's feeds down to the configured number (Plumtree, Leitao et al.
-//! 2007, with one tree per origin as in Riak).
+//! A *link* is a connection to another server, the *peer*. An event is *held* once this server has
+//! applied it in log order, and *durable* once it is also synced to this server's disk.
 //!
-//! Events that pushing misses are *pulled*. A server announces with `Have` how much of a log is on its disk. A peer
-//! that lacks some of it sends `Want`, and gets the events in `Range` frames. It retries as long as a live peer
-//! *claims* the events, which means that the peer has announced or sent them.
+//! Events are *pushed*: a server relays each event to its peers when it first receives it (eager
+//! reliable broadcast, Cachin, Guerraoui and Rodrigues, algorithm 3.3). A peer that pushes a log to
+//! this server is a *feed* of that log. To limit duplicates, the receiver prunes each log's feeds
+//! down to the configured number (Plumtree, Leitao et al. 2007, with one tree per origin as in
+//! Riak).
 //!
-//! This layer does no I/O. Its caller passes in frames, timeouts and the results of disk operations, ends each round
-//! of inputs (a *tick*) with [`Broadcast::flush`], and executes what [`Broadcast::poll_output`] returns.
+//! Events that pushing misses are *pulled*, which is also called *repair*. A server *announces*
+//! with `Have` how much of a log is durable. A peer that lacks some of it sends `Want`, and gets
+//! the events in `Range` frames. It retries as long as a live peer *claims* the events, which means
+//! that the peer has announced or sent them. As a last check (anti-entropy), a server periodically
+//! sends a random peer a *digest*, which is a hash of everything on its disk.
+//!
+//! This layer does no I/O. Its caller passes in frames, timeouts and the results of disk
+//! operations, ends each round of inputs (a *tick*) with [`Broadcast::flush`], and executes what
+//! [`Broadcast::poll_output`] returns. The layer does not interpret events, except to know the
+//! retention cutoffs and which messages have files.
+//!
+//! Some tests use *lossy* links, which drop frames silently. The code for them is compiled only for
+//! tests and with the `models` feature. A disk can be called lossy too (`DiskHealth::Lossy`), but
+//! that is unrelated.
+//!
+//! The submodules implement the steps:
 //!
 //! - `log.rs`: the local state of one log
 //! - `link.rs`: the state of one link, and what the peer holds
@@ -25,7 +41,7 @@
 //! - `acks.rs`: what is durable, here and on peers
 //! - `data_loss_detection.rs`: detecting disks that lost data
 //! - `sites.rs`: links between sites
-//! - `members.rs`: what the roster protocol needs
+//! - `members.rs`: what a change of the roster needs from this layer
 //! - `files.rs`: which servers hold which files
 //!
 //! These need the `models` feature, which no released program enables:
@@ -33,8 +49,6 @@
 //! - `lossy.rs`: announcements over links that lose frames silently
 //! - `inspect.rs`: accessors for simulations
 //! - `model_checking.rs`: the protocol without a clock, for model checkers
-//!
-//! Of what events mean, this module knows only the retention cutoffs and which messages have files.
 
 mod acks;
 mod feeds;
@@ -86,15 +100,16 @@ use push::PendingPush;
 use serve::ServeQueue;
 use write_queue::WriteQueue;
 
-/// The maximum number of logs. There is one for every process start in the cluster's life. A peer
+/// The maximum number of logs. Every start of a server in the cluster's life adds a log. A peer
 /// that announces more is disconnected.
 pub const LOGS_MAX: usize = 1 << 20;
 
 /// The size in bytes that flow control assumes for a control or presence frame.
 const SMALL_FRAME_COST: usize = 64;
 
-/// Counters for benchmarks and the tests' cost gates. Released programs count too, because it costs
-/// almost nothing and ten `cfg` attributes would clutter the code.
+/// Counters for benchmarks, and for the tests that limit how much traffic an operation may cause.
+/// Released programs count too, because it costs almost nothing and ten `cfg` attributes would
+/// clutter the code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub struct BroadcastStats {
     /// Copies of events pushed to links.
@@ -109,7 +124,7 @@ pub struct BroadcastStats {
     pub prunes: u64,
     /// Pushed copies of events that were already held.
     pub duplicates: u64,
-    /// Live queues dropped because a link was too slow.
+    /// How often a link's queue of pushed events was dropped because the link was too slow.
     pub overflows: u64,
 }
 
@@ -120,55 +135,67 @@ pub struct Broadcast {
     own: Log,
     /// The ID of this server's disk.
     server: ServerId,
+    /// The cluster's servers, and which of them are voters.
     pub(super) members: Members,
+    /// How many feeds to keep for each log.
     feeds: Feeds,
     /// Whether a new link pushes every log, or follows the plan in `initial_feeds.rs`.
     start: InitialPush,
     timing: Timing,
     limits: Limits,
     rng: Rng,
+    /// The state of every log that this server knows of.
     logs: BTreeMap<Log, LogState>,
+    /// The links that are up.
     links: BTreeMap<LinkId, Link>,
-    /// The log of each server's last run that was linked to this one.
+    /// For each server name, the log of the latest run that has had a link to this server. The
+    /// entry outlasts the link, for the plan in `initial_feeds.rs`.
     last_runs: BTreeMap<ServerName, Log>,
-    /// The logs whose repair timer is armed.
+    /// The logs whose repair timer is armed, because events of them are missing.
     waiting: BTreeSet<Log>,
-    /// What is fsynced here, log by log.
+    /// The events that are synced to this server's disk.
     durable: Arc<Vector>,
-    /// What other disks hold, as announced by their servers.
+    /// For each other disk, how many events of each log its server has announced.
     disks: BTreeMap<ServerId, BTreeMap<Log, u64>>,
-    /// The newest disk of each server name.
+    /// The disk that currently has each server name. A name gets a new holder when its disk is
+    /// replaced.
     name_holders: BTreeMap<ServerName, NameHolder>,
     /// The health of this server's disk.
     disk_health: DiskHealth,
-    /// Disks that hold less than they announced.
+    /// The disks that hold less than they once announced. They do not count towards a majority.
     rolled_back: BTreeSet<ServerId>,
-    /// Which disks hold which files. The roster protocol's marks cover files as well as logs.
+    /// Which disks hold which uploaded files. It is in this layer because a change of the voters
+    /// must wait for files as well as for events.
     #[doc(hidden)]
     pub files: FileLedger,
-    /// The retention cutoffs.
+    /// The retention cutoff of each room. Older messages have expired.
     cutoffs: RetentionCutoffs,
     /// The events to push at the end of this tick.
     pushing: Vec<PendingPush>,
+    /// The batch that is being written to disk, and the next one.
     writing: WriteQueue,
-    /// The number of the newest [`ReadToken`].
+    /// The number in the newest [`ReadToken`]. A token identifies a disk read that answers a peer's
+    /// `Want`.
     last_read: u64,
-    /// The link that each pending read serves.
+    /// The disk reads in progress, each with the link that requested the events.
     reads: BTreeMap<ReadToken, LinkId>,
     /// When to send the next digest to a random link.
     digest_at: Time,
-    /// When requested events last arrived over a link that is not a spare. It is only set if there are sites.
+    /// When requested events last arrived over a link that is not a spare. It is only set if the
+    /// cluster has sites, which `sites.rs` explains. A *spare* is a link to another site that is
+    /// only asked for events once the other links have stopped delivering them.
     repaired_at: Time,
     /// The state for lossy links.
     #[cfg(any(test, feature = "models"))]
     losses: LossyState,
-    /// The size of the out-of-order events of all logs.
+    /// The bytes of events, in all logs, that arrived early and wait for their predecessors.
     buffers_bytes: usize,
-    /// The size of the cached events of all logs.
+    /// The bytes of events in all *tails*. A tail is the cache of a log's newest events.
     tails_bytes: usize,
-    /// The timestamps of events applied since the last `take_received`.
+    /// The timestamps that [`Self::take_received`] will return.
     received: Vec<Hlc>,
     counts: BroadcastStats,
+    /// The outputs that [`Self::poll_output`] will return, oldest first.
     out: VecDeque<Output>,
 }
 
@@ -185,6 +212,11 @@ impl Broadcast {
             disks.entry(*server).or_default().insert(*log, *upto);
         }
 
+        let durable: Vector = loaded.logs.iter().map(|stored| (stored.log, stored.upto)).collect();
+        // `slot` is the released word for a server name.
+        let name_holders: BTreeMap<ServerName, NameHolder> =
+            loaded.slots.iter().map(|holder| (holder.slot.clone(), holder.clone())).collect();
+
         let mut broadcast = Self {
             own,
             server: config.me.server,
@@ -198,13 +230,9 @@ impl Broadcast {
             links: BTreeMap::new(),
             last_runs: BTreeMap::new(),
             waiting: BTreeSet::new(),
-            durable: Arc::new(loaded.logs.iter().map(|stored| (stored.log, stored.upto)).collect()),
+            durable: Arc::new(durable),
             disks,
-            name_holders: loaded
-                .slots
-                .iter()
-                .map(|holder| (holder.slot.clone(), holder.clone()))
-                .collect(),
+            name_holders,
             disk_health: loaded.disk_health,
             rolled_back: BTreeSet::new(),
             files: FileLedger::new(&loaded.files),
@@ -213,7 +241,7 @@ impl Broadcast {
             writing: WriteQueue::default(),
             last_read: 0,
             reads: BTreeMap::new(),
-            digest_at: now.time,
+            digest_at: now.time + config.timing.digest_period,
             repaired_at: Time::default(),
             #[cfg(any(test, feature = "models"))]
             losses: LossyState::new(config, now),
@@ -224,25 +252,27 @@ impl Broadcast {
             out: VecDeque::new(),
         };
 
-        broadcast.digest_at = now.time + broadcast.timing.digest_period;
-        broadcast.hold_server_name(&Peer {
+        // This server's disk holds its own server name, just as a peer's disk holds the peer's.
+        let this_server = Peer {
             slot: config.me.slot.clone(),
             generation: config.me.generation,
             server: config.me.server,
             origin: config.me.origin,
             standing: loaded.disk_health,
             minor: SERVER_MINOR,
-        });
+        };
+        broadcast.hold_server_name(&this_server);
         broadcast
     }
 
-    /// Appends an event to the server's own log. It is pushed and written at the end of the tick.
-    /// The caller assigns strictly increasing timestamps.
+    /// Appends an event to the server's own log, and returns it with its log and chain value. It is
+    /// pushed and written at the end of the tick. The caller must give it the number
+    /// [`Self::next_seq`], and a timestamp later than that of the previous event.
     pub fn append(&mut self, event: Event) -> Entry {
         self.append_to(self.own, event)
     }
 
-    /// Like [`Self::append`], for any log that only this run writes.
+    /// Like [`Self::append`], for any log that only this run writes, such as the log of an import.
     pub(crate) fn append_to(&mut self, log: Log, event: Event) -> Entry {
         let state = self.logs.entry(log).or_insert_with(|| LogState::new(None));
         assert_eq!(event.seq, state.next, "own events are numbered without holes");
@@ -251,11 +281,15 @@ impl Broadcast {
         state.append(entry.clone(), self.limits.tail_events, &mut self.tails_bytes);
         self.trim_caches();
         self.writing.add(entry.clone());
-        self.push_later(log, entry.clone(), 0, None);
+
+        // The event starts here, so no server has relayed it and it came from no link.
+        let hops = 0;
+        let from_link = None;
+        self.push_later(log, entry.clone(), hops, from_link);
         entry
     }
 
-    /// The number the next own event gets.
+    /// The sequence number of the next event in the server's own log.
     pub fn next_seq(&self) -> u64 {
         self.logs.get(&self.own).map_or(1, |state| state.next)
     }
@@ -281,10 +315,11 @@ impl Broadcast {
     pub fn link_up(&mut self, peer: Peer, link: LinkId) {
         self.hold_server_name(&peer);
         let peer_log = Log::of(peer.origin);
-        let known =
+        let peer_log_known =
             if self.logs.contains_key(&peer_log) { LogKnown::Before } else { LogKnown::Now };
         self.ensure_log(peer_log);
 
+        // The peer has reported the health of its disk in its `Hello`.
         match peer.standing {
             DiskHealth::Sound => {}
             DiskHealth::Lossy => self.on_peer_reports_damage(&peer),
@@ -293,12 +328,17 @@ impl Broadcast {
 
         let state = self.new_link(peer);
         self.links.insert(link, state);
-        self.plan(link, known);
+
+        // Choose the initial feeds that involve the new link or the peer's log.
+        self.plan(link, peer_log_known);
+
+        // If the digests differ, each side answers with its full vector.
         if !self.is_lossy() {
             self.send_digest(link);
         }
 
-        // The peer may not know yet that its own log is forked.
+        // The peer may not know yet that its own log is forked, which means that it exists in two
+        // versions with different events.
         if self.is_forked(peer_log) {
             self.send_control(link, Frame::Forked(Logs { logs: vec![peer_log] }));
         }
@@ -319,7 +359,8 @@ impl Broadcast {
             ack_at: None,
             early_grafts: BTreeSet::new(),
             lagged: false,
-            // A lossy link gets no digest. This makes the next flush announce everything to it instead.
+            // A lossy link gets no digest. Marking it as touched makes the next flush announce
+            // everything to it instead.
             touched: self.is_lossy(),
             live_queued: 0,
             serving: ServeQueue::default(),
@@ -334,24 +375,26 @@ impl Broadcast {
         }
     }
 
-    /// Handles a lost link: replaces it as a feed, and sends the requests that it had not answered elsewhere.
+    /// Handles a lost link. Other links replace it as a feed, and are asked for the events that it
+    /// had yet to deliver.
     pub fn link_down(&mut self, now: Now, link: LinkId) {
         let Some(lost) = self.links.remove(&link) else { return };
         self.reads.retain(|_, requester| *requester != link);
         self.unfeed(now, link);
 
-        // The crash relay of lazy reliable broadcast (algorithm 3.2): immediately announce to the
-        // others what the dead server may have pushed only to us.
-        let log = Log::of(lost.peer.origin);
-        if self.durable.upto(log) > 0 {
+        // The peer may have died after pushing its last events only to this server. Announce its
+        // log to the other peers at once, so that they can request what they lack. This is the
+        // relay after a crash in lazy reliable broadcast (Cachin et al., algorithm 3.2).
+        let peer_log = Log::of(lost.peer.origin);
+        if self.durable.upto(peer_log) > 0 {
             for remaining in self.links.values_mut() {
-                remaining.unannounced.insert(log);
+                remaining.unannounced.insert(peer_log);
                 remaining.announce_at = Some(now.time);
             }
         }
     }
 
-    /// Handles a broadcast frame.
+    /// Handles a frame from a peer. Frames that belong to other layers are ignored.
     ///
     /// # Errors
     /// A description of the peer's protocol violation. The peer must be disconnected.
@@ -392,14 +435,16 @@ impl Broadcast {
                 Ok(())
             }
             Frame::Forked(Logs { logs }) => {
+                // Such a report is meant for the log's author, so other logs in it are ignored.
                 if logs.contains(&self.own) {
                     self.fork(self.own, link);
                 }
                 Ok(())
             }
             Frame::RolledBack(lost) => {
-                let server_name = self.links.get(&link).map(|link| link.peer.slot.to_string());
-                self.on_rolled_back(&server_name.unwrap_or_default(), lost);
+                // The peer says that this server's disk has lost events.
+                let peer_name = self.links.get(&link).map(|link| link.peer.slot.to_string());
+                self.on_rolled_back(&peer_name.unwrap_or_default(), lost);
                 Ok(())
             }
             Frame::Carrier(is_carrier) => {
@@ -427,22 +472,28 @@ impl Broadcast {
         }
     }
 
-    /// Makes the next write also save this time.
+    /// Adds the cluster time to the next disk write, so that the server's next run can check its
+    /// clock. This does not itself cause a write.
     pub const fn save_time(&mut self, time: SavedTime) {
         self.writing.next.time = Some(time);
     }
 
-    /// Writes the time of [`Self::save_time`] even if there is nothing else to write.
+    /// Makes the time given to [`Self::save_time`] urgent, so that it is written even if there is
+    /// nothing else to write.
     pub(crate) const fn write_time(&mut self) {
         self.writing.is_time_due = true;
     }
 
-    /// Ends a tick: pushes applied events, announces durable ones and starts a write.
+    /// Ends a tick: pushes the new events, answers peers' requests, announces what has become
+    /// durable, and starts a disk write.
     pub fn flush(&mut self, now: Now) {
+        // The *carrier* is the one link that carries events to and from another site.
         self.choose_carrier(now.time);
         for pending in std::mem::take(&mut self.pushing) {
             self.push(&pending);
         }
+
+        // Continue the responses to all peers' `Want` requests.
         self.pump_all();
 
         #[cfg(any(test, feature = "models"))]
@@ -461,7 +512,8 @@ impl Broadcast {
         }
     }
 
-    /// Updates a link's health and round-trip time.
+    /// Updates whether a link's peer is responding, and the round-trip time. Both decide which peer
+    /// is asked first for missing events.
     pub fn set_health(&mut self, link: LinkId, state: LinkState, rtt_micros: u64) {
         if let Some(link) = self.links.get_mut(&link) {
             link.suspect = state != LinkState::Up;
@@ -477,27 +529,30 @@ impl Broadcast {
         }
     }
 
-    /// What is fsynced here.
+    /// The events that are synced to this server's disk.
     pub const fn durable(&self) -> &Arc<Vector> {
         &self.durable
     }
 
-    /// What is held here, fsynced or not.
+    /// The events that this server has applied, whether or not they are on its disk yet.
     pub fn held(&self) -> Vector {
         self.logs.iter().map(|(log, state)| (*log, state.held())).collect()
     }
 
-    /// The timestamps of remote events applied since the last call.
+    /// Takes the timestamps of the peers' events that were applied since the last call, except
+    /// imported ones. The caller advances its hybrid logical clock with them.
     pub fn take_received(&mut self) -> Vec<Hlc> {
         std::mem::take(&mut self.received)
     }
 
-    /// Returns the next output for the driver.
+    /// Takes the next output that the caller must execute, such as sending a frame or writing a
+    /// batch.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.out.pop_front()
     }
 
-    /// When [`Self::handle_timeout`] has something to do.
+    /// The earliest time at which a timer is due, or `None` if none is armed. The caller must then
+    /// call [`Self::handle_timeout`], and end the tick.
     pub fn next_deadline(&self) -> Option<Time> {
         let repairs = self.waiting.iter().filter_map(|log| self.repair_deadline(*log));
         let announcements =
@@ -516,7 +571,8 @@ impl Broadcast {
         self.logs.get(&log)?.repair.deadline()
     }
 
-    /// Fires every timer due at `now`. `Have`s that are due travel at the next flush.
+    /// Fires the timers for repairs and digests that are due at `now`. Announcements that are due
+    /// are sent by the next [`Self::flush`].
     pub fn handle_timeout(&mut self, now: Now) {
         let due: Vec<Log> = self
             .waiting
@@ -528,6 +584,7 @@ impl Broadcast {
             self.repair(now, log);
         }
 
+        // Lossy links use no digests. Instead, peers must prove that announcements have arrived.
         #[cfg(any(test, feature = "models"))]
         if self.is_lossy() {
             self.check_proofs(now);
@@ -540,7 +597,8 @@ impl Broadcast {
         }
     }
 
-    /// Starts a round of anti-entropy. A link to another site may be metered, so it skips most of its turns.
+    /// Sends a digest to a random peer. A link to another site may be metered, so if such a link is
+    /// drawn, it only rarely gets the digest.
     fn send_digest_to_random_link(&mut self) {
         let index = self.rng.below(self.links.len() as u64) as usize;
         let Some(link) = self.links.keys().nth(index).copied() else { return };
@@ -557,16 +615,16 @@ impl Broadcast {
         }
         self.assert_caches();
 
-        let buffers: usize = self.logs.values().map(|state| state.buffer_bytes).sum();
-        assert_eq!(buffers, self.buffers_bytes, "all buffered bytes are counted");
-        assert!(buffers <= self.limits.buffers_bytes, "buffers over their bound");
+        let buffered_bytes: usize = self.logs.values().map(|state| state.buffer_bytes).sum();
+        assert_eq!(buffered_bytes, self.buffers_bytes, "all buffered bytes are counted");
+        assert!(buffered_bytes <= self.limits.buffers_bytes, "buffers over their bound");
 
         for (id, link) in &self.links {
             let queued = link.live_queued;
             assert!(queued <= self.limits.live_queue_bytes, "{id:?}: live queue over its bound");
-            let is_announced =
+            let will_announce =
                 link.unannounced.is_empty() || link.announce_at.or(link.ack_at).is_some();
-            assert!(is_announced, "{id:?}: what is durable will be announced");
+            assert!(will_announce, "{id:?}: what is durable will be announced");
         }
         self.writing.assert_invariants();
     }
@@ -584,6 +642,7 @@ impl Broadcast {
         let bytes: usize = state.buffer.values().map(|(event, _)| event.cost()).sum();
         assert_eq!(bytes, state.buffer_bytes, "{log}: buffered bytes are counted");
         assert!(bytes <= self.limits.buffer_bytes, "{log}: buffer over its bound");
+        // An event that continues the log must have been applied, and so have left the buffer.
         assert!(state.buffer.keys().all(|seq| *seq > state.next), "{log}: buffer is drained");
 
         let is_armed = state.repair.deadline().is_some();
