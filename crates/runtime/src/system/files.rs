@@ -1,4 +1,8 @@
-//! Helpers for small files: atomic writes, and private permissions for secrets.
+//! Reads, writes and deletes small files, such as keys, certificates and the configuration.
+//!
+//! Writes are atomic and durable, and [`Readable`] gives secrets private permissions. A
+//! [`FileError`] names the path and the operation, so that it can be shown to the operator as it
+//! is.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -11,13 +15,14 @@ use crate::system::file_owner;
 
 /// How many symbolic links in a row are followed: as many as Linux follows.
 const LINKS_MAX: usize = 40;
+const ROOT_UID: u32 = 0;
 
 /// Who may read a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Readable {
-    /// Anybody: certificates, configuration.
+    /// Every user. This is for certificates and the configuration.
     ByAll,
-    /// The owner: keys.
+    /// Only the file's owner. This is for keys and other secrets.
     ByOwner,
 }
 
@@ -27,7 +32,7 @@ pub enum Readable {
 pub struct FileError {
     /// The file or folder.
     pub path: PathBuf,
-    /// The operation.
+    /// The operation, such as "reading".
     pub doing: &'static str,
     /// The system error.
     pub source: io::Error,
@@ -59,7 +64,7 @@ pub fn exists(path: &Path) -> Result<bool, FileError> {
 /// The file is missing or is not text.
 pub fn read(path: &Path) -> Result<String, FileError> {
     let text = fs::read(path).and_then(|bytes| {
-        decode_text(bytes).map_err(|what| io::Error::new(io::ErrorKind::InvalidData, what))
+        decode_text(bytes).map_err(|reason| io::Error::new(io::ErrorKind::InvalidData, reason))
     });
     text.map_err(FileError::new(path, "reading"))
 }
@@ -69,9 +74,9 @@ pub fn read(path: &Path) -> Result<String, FileError> {
 /// # Errors
 /// The system error.
 pub fn sync_folder(folder: &Path) -> io::Result<()> {
-    // A bare name is relative to the current folder.
-    let here = folder.as_os_str().is_empty();
-    File::open(if here { Path::new(".") } else { folder })?.sync_all()
+    // The parent of a bare file name is the empty path, which stands for the current folder.
+    let folder = if folder.as_os_str().is_empty() { Path::new(".") } else { folder };
+    File::open(folder)?.sync_all()
 }
 
 /// Syncs the folder that contains a file.
@@ -102,13 +107,16 @@ fn ignore_not_found(error: io::Error) -> io::Result<()> {
     if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) }
 }
 
-/// The folder for this user's data: `$XDG_DATA_HOME`, or else `~/.local/share`.
+/// The folder for this user's data: `$XDG_DATA_HOME`, or else `$HOME/.local/share`. Returns `None`
+/// if neither variable holds an absolute path.
 pub fn data_home() -> Option<PathBuf> {
-    let folder = |name| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-    folder("XDG_DATA_HOME").or_else(|| Some(folder("HOME")?.join(".local/share")))
+    let absolute_path_in =
+        |variable| std::env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute());
+    absolute_path_in("XDG_DATA_HOME")
+        .or_else(|| Some(absolute_path_in("HOME")?.join(".local/share")))
 }
 
-/// Creates a folder and its parents.
+/// Creates a folder and its missing parents durably. Existing folders keep their permissions.
 ///
 /// # Errors
 /// Any I/O error.
@@ -123,7 +131,7 @@ pub fn create_folder(path: &Path, who: Readable) -> Result<(), FileError> {
         .collect();
     let created = fs::DirBuilder::new().recursive(true).mode(mode).create(path);
 
-    // Otherwise a power cut could lose the new folders and their contents.
+    // Sync the parent of each new folder, or a power cut could lose the folder and its contents.
     let created = created.and_then(|()| missing_folders.into_iter().try_for_each(sync_parent));
     created.map_err(FileError::new(path, "creating the folder"))
 }
@@ -140,11 +148,14 @@ pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
     for _ in 0..=LINKS_MAX {
         let link = fs::symlink_metadata(&path).ok().filter(fs::Metadata::is_symlink);
         let Some(link) = link else { return Ok(path) };
+        // A relative target starts in the link's folder. An absolute one replaces the whole path.
         let target = path.with_file_name(fs::read_link(&path)?);
+        let target_folder = target.with_file_name(".");
 
-        // Links that belong to root or to the current user may lead anywhere.
-        let is_trusted = [0, rustix::process::geteuid().as_raw()].contains(&link.uid());
-        if !is_trusted && fs::metadata(target.with_file_name("."))?.uid() != link.uid() {
+        // Links that belong to root or to the current user may lead anywhere. Anyone else's link
+        // must lead into a folder that they own.
+        let is_trusted = [ROOT_UID, rustix::process::geteuid().as_raw()].contains(&link.uid());
+        if !is_trusted && fs::metadata(target_folder)?.uid() != link.uid() {
             let reason = format!(
                 "it is another user's link to {}; use that path if you mean it",
                 target.display()
@@ -163,25 +174,26 @@ pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
 /// Any I/O error. The file is then unchanged.
 pub fn write(path: &Path, text: &str, who: Readable) -> Result<(), FileError> {
     let path = &follow_links(path).map_err(FileError::new(path, "writing"))?;
-    let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(".new");
+    let mut temporary_name = path.file_name().unwrap_or_default().to_owned();
+    temporary_name.push(".new");
+    let temporary = path.with_file_name(temporary_name);
 
-    let new = path.with_file_name(name);
     let mode = match who {
         Readable::ByAll => 0o644,
         Readable::ByOwner => 0o600,
     };
 
-    let write = || {
-        // A leftover from a crash may have other permissions.
-        let _ = fs::remove_file(&new);
-        let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&new)?;
+    let write_and_rename = || {
+        // A temporary file that a crash left behind may have other permissions, so don't reuse it.
+        let _ = fs::remove_file(&temporary);
+        let mut file =
+            OpenOptions::new().write(true).create_new(true).mode(mode).open(&temporary)?;
         file.write_all(text.as_bytes())?;
         file.sync_all()?;
-        fs::rename(&new, path)?;
+        fs::rename(&temporary, path)?;
         sync_parent(path)
     };
-    write().map_err(FileError::new(path, "writing"))
+    write_and_rename().map_err(FileError::new(path, "writing"))
 }
 
 #[cfg(test)]
@@ -191,6 +203,9 @@ mod tests {
     use tempfile::TempDir;
 
     use super::*;
+
+    /// The ID of the user `nobody`.
+    const NOBODY: u32 = 65534;
 
     #[test]
     fn writing_through_symbolic_links_replaces_the_target_and_keeps_the_links() {
@@ -222,11 +237,11 @@ mod tests {
         let dir = TempDir::new().unwrap();
         let link = dir.path().join("link");
         symlink("target", &link).unwrap();
-        lchown(&link, Some(65534), None).unwrap();
+        lchown(&link, Some(NOBODY), None).unwrap();
         let error = follow_links(&link).unwrap_err().to_string();
         assert!(error.contains("another user's link"), "{error}");
 
-        lchown(dir.path(), Some(65534), None).unwrap();
+        lchown(dir.path(), Some(NOBODY), None).unwrap();
         assert_eq!(follow_links(&link).unwrap(), dir.path().join("target"));
     }
 }

@@ -1,4 +1,5 @@
-//! Randomness from the operating system: for ids, keys and the seed of the replica.
+//! Random numbers from the operating system. They are used for IDs and keys, and to seed the
+//! pseudo-random generator of the server's state machine.
 
 /// The system gave no random numbers.
 #[derive(Debug, thiserror::Error)]
@@ -36,8 +37,14 @@ pub fn bits128() -> Result<u128, NoRandomness> {
 /// # Errors
 /// See [`NoRandomness`].
 pub fn uuid_v4() -> Result<u128, NoRandomness> {
-    let version = !(0xf << 76) & !(0x3 << 62);
-    Ok((bits128()? & version) | (0x4 << 76) | (0x2 << 62))
+    // Six bits of a UUID are fixed: four hold the version, and two hold the variant.
+    const VERSION_MASK: u128 = 0b1111 << 76;
+    const VERSION_4: u128 = 4 << 76;
+    const VARIANT_MASK: u128 = 0b11 << 62;
+    const RFC_VARIANT: u128 = 0b10 << 62;
+
+    let random_part = bits128()? & !(VERSION_MASK | VARIANT_MASK);
+    Ok(random_part | VERSION_4 | RFC_VARIANT)
 }
 
 /// 32 random bytes as 64 hexadecimal digits.

@@ -1,4 +1,8 @@
-//! A JSON file in the data folder that mirrors a value in memory.
+//! Saves a small value as a JSON file in the data folder, so that it survives a restart.
+//!
+//! This is for state that the server can run without, such as the address that it last had.
+//! Failures are therefore logged instead of returned. The caller keeps the value in memory, and
+//! calls [`StateFile::save`] whenever it may have changed.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -9,18 +13,18 @@ use serde::de::DeserializeOwned;
 use crate::system::file_owner::as_owner_of;
 use crate::system::files::{self, FileError, Readable};
 
-/// The handle through which the value is saved. Failures are logged instead of returned.
+/// The handle through which a value is saved to its file.
 pub struct StateFile {
     path: PathBuf,
-    /// What the file is known to contain.
+    /// The text that was last read or written. Saving the same text again is skipped.
     contents: String,
     /// Whether the last write failed. Only the first failure in a row is logged.
     is_failing: bool,
 }
 
 impl StateFile {
-    /// Opens the file `name` in the folder `data`. The returned value is `None` if the file is
-    /// missing or unusable.
+    /// Reads the file `name` in the folder `data`. Returns the handle for saving, and the stored
+    /// value, which is `None` if the file is missing or unusable.
     pub fn open<T: DeserializeOwned>(data: &Path, name: &str) -> (Self, Option<T>) {
         let path = data.join(name);
         let contents = files::read(&path).unwrap_or_else(|error| {
@@ -58,6 +62,7 @@ impl StateFile {
                 tracing::warn!("{error}");
                 self.is_failing = true;
             }
+            // The write has failed again, or its task has panicked or was cancelled.
             Ok(Err(_)) | Err(_) => {}
         }
     }
