@@ -1,5 +1,5 @@
-//! Building blocks shared by links and client sessions: frame encoding, send queues and close
-//! codes.
+//! Building blocks that links between servers and client sessions share: frame encoding, send
+//! queues, close codes, and a way to poll a quiet future less often.
 
 pub mod close;
 pub mod encode;

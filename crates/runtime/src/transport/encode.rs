@@ -1,15 +1,24 @@
-//! A frame as bytes: `u32` length (big-endian, of kind and body), `u8` kind, body.
+//! Encodes the frames that a server sends to clients and other servers.
+//!
+//! ```text
+//! length   u32, big-endian   the size of the kind and the body together
+//! kind     u8                the type of the frame
+//! body     length - 1 bytes
+//! ```
 
 use bytes::Bytes;
 use chatty_core::wire::Wire;
 use chatty_core::wire::framing::{self, LENGTH_BYTES};
 
-/// A capacity that fits most frames, for one allocation instead of four.
+/// The capacity that is reserved for a frame. Most frames fit, so the buffer is allocated once
+/// instead of growing in steps.
 const USUAL_BYTES: usize = 320;
-/// The most unused capacity that a buffer takes into a queue, whose limit does not count it.
+/// The most unused capacity that a buffer may have in a send queue. The queue's limit counts only
+/// the used bytes, so it would not bound this memory.
 const SPARE_BYTES_MAX: usize = 1024;
 
-/// The frame was too long to be sent; it would have been this many bytes.
+/// The error for a frame that exceeds the protocol's size limit. It holds the size of the frame's
+/// kind and body, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TooLong(pub(crate) usize);
 
@@ -20,34 +29,36 @@ pub fn encode<W: Wire>(frame: &W) -> Result<Bytes, TooLong> {
     Ok(freeze(bytes))
 }
 
-/// Prepares encoded frames for a queue. A buffer that grew by doubling may be half empty.
+/// Turns a buffer of encoded frames into shareable bytes for a send queue. A buffer that grew by
+/// doubling may be half empty, so one with much unused capacity is copied to a tight one.
 pub(crate) fn freeze(frames: Vec<u8>) -> Bytes {
     if frames.capacity() - frames.len() <= SPARE_BYTES_MAX {
         return frames.into();
     }
-    // Shrinking would free nothing: mimalloc keeps a block that is at least half full.
+    // `shrink_to_fit` would free nothing, because the allocator (mimalloc) keeps a block that is at
+    // least half full.
     Bytes::copy_from_slice(&frames)
 }
 
-/// Appends an encoded frame. If it is too long, the buffer is unchanged.
-pub(crate) fn append<W: Wire>(frame: &W, to: &mut Vec<u8>) -> Result<(), TooLong> {
-    let start = to.len();
-    to.reserve(USUAL_BYTES);
-    to.extend([0; LENGTH_BYTES]);
-    to.push(frame.kind());
-    frame.encode_body(to);
+/// Encodes a frame at the end of `buffer`. If the frame is too long, nothing is appended.
+pub(crate) fn append<W: Wire>(frame: &W, buffer: &mut Vec<u8>) -> Result<(), TooLong> {
+    let start = buffer.len();
+    buffer.reserve(USUAL_BYTES);
+    // The length is known only after encoding, so write a placeholder for it.
+    buffer.extend([0; LENGTH_BYTES]);
+    buffer.push(frame.kind());
+    frame.encode_body(buffer);
 
-    let length = to.len() - start - LENGTH_BYTES;
-    match (framing::length_prefix(length), to.get_mut(start..start + LENGTH_BYTES)) {
-        (Some(announced), Some(head)) => {
-            head.copy_from_slice(&announced);
-            Ok(())
-        }
-        _ => {
-            to.truncate(start);
-            Err(TooLong(length))
-        }
+    let length = buffer.len() - start - LENGTH_BYTES;
+    // There is no prefix for a length above the protocol's limit.
+    if let Some(prefix) = framing::length_prefix(length)
+        && let Some(placeholder) = buffer.get_mut(start..start + LENGTH_BYTES)
+    {
+        placeholder.copy_from_slice(&prefix);
+        return Ok(());
     }
+    buffer.truncate(start);
+    Err(TooLong(length))
 }
 
 #[cfg(test)]

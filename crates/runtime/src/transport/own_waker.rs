@@ -1,11 +1,15 @@
-//! Keeps a quiet future from being polled along with the busy ones in its task.
+//! Keeps a future that is rarely ready from being polled along with the busy ones in its task.
+//!
+//! `select!` polls all its branches whenever its task wakes up. A client's task wakes up for every
+//! message that it delivers, and would each time also poll the branch that waits for the connection
+//! to close.
 
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 
-/// Polls `future` only after it was woken itself. `select!` polls every branch on each wakeup, which
-/// in a writer's task means for each delivery.
+/// Wraps `future` so that, after the first poll, it is polled only when it has been woken itself.
 pub fn with_own_waker<F: Future>(future: F) -> impl Future<Output = F::Output> {
+    // `FuturesUnordered` gives each of its futures a separate waker, and polls only the woken ones.
     let mut set = FuturesUnordered::from_iter([future]);
     async move { set.select_next_some().await }
 }

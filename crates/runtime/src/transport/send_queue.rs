@@ -1,4 +1,12 @@
-//! The queue of frames for one stream. Frames are encoded once and shared by all their streams.
+//! The queue of frames that wait to be written to one stream, for a client or another server.
+//!
+//! The event loop adds frames, and the stream's task (the "writer") takes and writes them. A frame
+//! is encoded once, and shared by the queues of all its recipients.
+//!
+//! A frame is either *pushed*, which wakes the writer, or *held*, so that later frames can share
+//! its write. Held frames are written when the queue is *released*, when a frame is pushed behind
+//! them, or when enough bytes are queued. Frames always leave in the order in which they were
+//! added.
 //!
 //! The queue itself is unbounded. The core applies backpressure: it counts each frame's
 //! [`EncodedFrame::cost`] until it is reported as sent, and stops or clears the queue at its limit.
@@ -10,12 +18,14 @@ use bytes::{Bytes, BytesMut};
 use chatty_net::FrameWriter;
 use tokio::sync::Notify;
 
-/// A write takes frames up to this many bytes. More gains little, and what is taken can no longer
-/// be dropped.
+/// The most bytes that one write takes, unless a single frame is larger. Larger writes gain little,
+/// and frames that the writer has taken can no longer be dropped.
 const WRITE_BYTES: usize = 64 * 1024;
-/// Frames of this many bytes or more are handed over as they are, smaller ones copied together.
+/// The size from which a frame goes to the stream in its shared buffer. Smaller frames are copied
+/// together into a new buffer.
 const SHARED_BYTES: usize = 1024;
-/// The same for a frame that is written alone. A shorter one would hold on to a mostly empty buffer.
+/// Replaces [`SHARED_BYTES`] if a write has only one frame. A frame below this size is still
+/// copied, because the stream would otherwise keep its mostly empty buffer alive.
 const SHARED_ALONE_BYTES: usize = 128;
 /// Held frames are written once they add up to this many bytes.
 const HOLD_BYTES: usize = 32 * 1024;
@@ -24,12 +34,13 @@ const HOLD_BYTES: usize = 32 * 1024;
 #[derive(Clone, Debug)]
 pub struct EncodedFrame {
     pub bytes: Bytes,
+    /// How much these frames count towards the core's limit for the queue.
     pub(crate) cost: usize,
 }
 
-/// What a queue can hold.
+/// An entry of a [`SendQueue`]. This file calls every entry a frame, even if it is not encoded.
 pub trait Queued {
-    /// About how many bytes are written for it.
+    /// About how many bytes are written for this entry.
     fn size(&self) -> usize;
 }
 
@@ -43,102 +54,106 @@ impl Queued for EncodedFrame {
 #[derive(Debug)]
 pub struct SendQueue<F = EncodedFrame> {
     state: Mutex<State<F>>,
-    wake: Notify,
-    ended: Notify,
-    abort: Notify,
+    /// Wakes the writer, which waits in [`Self::next`].
+    wake_writer: Notify,
+    /// Wakes the task that waits in [`Self::finished`].
+    on_finish: Notify,
+    /// Wakes the task that waits in [`Self::aborted`].
+    on_abort: Notify,
 }
 
 impl<F> Default for SendQueue<F> {
     fn default() -> Self {
-        let state = State { frames: VecDeque::new(), bytes: 0, is_ready: false, end: End::Open };
+        let state =
+            State { frames: VecDeque::new(), bytes: 0, is_ready: false, is_finished: false };
         Self {
             state: state.into(),
-            wake: Notify::new(),
-            ended: Notify::new(),
-            abort: Notify::new(),
+            wake_writer: Notify::new(),
+            on_finish: Notify::new(),
+            on_abort: Notify::new(),
         }
     }
 }
 
+/// The part of a [`SendQueue`] that its mutex protects.
 #[derive(Debug)]
 struct State<F> {
     frames: VecDeque<F>,
-    /// The bytes of all these frames.
+    /// The total size of `frames`.
     bytes: usize,
     /// Whether the frames should be written now rather than held for batching.
     is_ready: bool,
-    end: End,
+    /// Whether the stream ends after these frames. No more are accepted then.
+    is_finished: bool,
 }
 
 /// What the caller must do after holding a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Hold {
-    /// It is the first: call [`SendQueue::release`] when it has waited long enough.
+    /// The frame is the first that is held. Call [`SendQueue::release`] when it has waited long
+    /// enough.
     First,
-    /// Nothing.
+    /// There is nothing to do. Either an earlier frame's release covers this frame too, or the
+    /// frame is not being held.
     Another,
 }
 
-#[derive(Debug, PartialEq, Eq)]
-enum End {
-    Open,
-    /// After what is queued, the stream ends.
-    Finish,
-}
-
 impl<F: Queued> State<F> {
-    /// Takes the frames that fit into one write, and at least one.
-    fn take(&mut self) -> Vec<F> {
+    /// Takes the frames that fit into one write. The first frame is taken whatever its size.
+    fn take_batch(&mut self) -> Vec<F> {
+        let mut count = 0;
         let mut bytes = 0;
-        let count = self.frames.iter().take_while(|frame| {
-            let fits = bytes == 0 || bytes + frame.size() <= WRITE_BYTES;
-            if fits {
-                bytes += frame.size();
+        for frame in &self.frames {
+            if bytes > 0 && bytes + frame.size() > WRITE_BYTES {
+                break;
             }
-            fits
-        });
-        let count = count.count();
+            count += 1;
+            bytes += frame.size();
+        }
         self.bytes -= bytes;
+
+        // Frames that did not fit go into the next write, without waiting for a release.
         self.is_ready = count < self.frames.len();
         if self.is_ready {
             return self.frames.drain(..count).collect();
         }
 
-        // An idle stream keeps no memory from its last burst.
+        // Give away the whole allocation, so that an idle stream keeps none from its last burst.
         std::mem::take(&mut self.frames).into()
     }
 }
 
 impl<F: Queued> SendQueue<F> {
-    /// Adds a frame. After [`Self::finish`] it is dropped.
+    /// Adds a frame, and wakes the writer. After [`Self::finish`], the frame is dropped instead.
     pub(crate) fn push(&self, frame: F) {
         let mut state = self.lock();
-        if state.end == End::Open {
+        if !state.is_finished {
             state.bytes += frame.size();
             state.frames.push_back(frame);
             state.is_ready = true;
             drop(state);
-            self.wake.notify_one();
+            self.wake_writer.notify_one();
         }
     }
 
-    /// Adds a frame and holds it for batching, unless enough bytes are queued.
+    /// Adds a frame and holds it for batching. If the queue reaches [`HOLD_BYTES`], this wakes the
+    /// writer instead. After [`Self::finish`], the frame is dropped.
     pub(crate) fn hold(&self, frame: F) -> Hold {
         let mut state = self.lock();
-        if state.end == End::Finish {
+        if state.is_finished {
             return Hold::Another;
         }
 
-        let first = state.frames.is_empty();
+        let is_first = state.frames.is_empty();
         state.bytes += frame.size();
         state.frames.push_back(frame);
         if state.bytes < HOLD_BYTES {
-            return if first { Hold::First } else { Hold::Another };
+            return if is_first { Hold::First } else { Hold::Another };
         }
 
         state.is_ready = true;
         drop(state);
-        self.wake.notify_one();
+        self.wake_writer.notify_one();
         Hold::Another
     }
 
@@ -159,11 +174,11 @@ impl<F: Queued> SendQueue<F> {
         }
         state.is_ready = true;
         drop(state);
-        self.wake.notify_one();
+        self.wake_writer.notify_one();
         true
     }
 
-    /// Drops what was not taken yet.
+    /// Drops the frames that the writer has not taken yet.
     pub(crate) fn clear(&self) {
         self.take_all();
     }
@@ -172,57 +187,58 @@ impl<F: Queued> SendQueue<F> {
     pub fn take_all(&self) -> VecDeque<F> {
         let mut state = self.lock();
         state.bytes = 0;
-        // Otherwise the writer would take an empty batch, which means the end.
+        // If the queue stayed ready, `next` would return an empty batch, which ends the stream.
         state.is_ready = false;
         std::mem::take(&mut state.frames)
     }
 
     /// Ends the stream after what is queued.
     pub fn finish(&self) {
-        self.lock().end = End::Finish;
-        self.wake.notify_one();
-        self.ended.notify_one();
+        self.lock().is_finished = true;
+        self.wake_writer.notify_one();
+        self.on_finish.notify_one();
     }
 
-    /// Waits until [`Self::finish`] was called. For one task.
+    /// Waits until [`Self::finish`] has been called. Only one task may wait.
     pub(crate) async fn finished(&self) {
-        self.ended.notified().await;
+        self.on_finish.notified().await;
     }
 
     /// Drops the queued frames and all later ones.
     pub(crate) fn abort(&self) {
         self.clear();
         self.finish();
-        self.abort.notify_one();
+        self.on_abort.notify_one();
     }
 
-    /// Waits until [`Self::cut`] was called. For one task.
+    /// Waits until [`Self::abort`] has been called. Only one task may wait.
     pub(crate) async fn aborted(&self) {
-        self.abort.notified().await;
+        self.on_abort.notified().await;
     }
 
     fn lock(&self) -> MutexGuard<'_, State<F>> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The next frames, at least one; none at the end. Cancelling loses nothing.
+    /// Waits for the frames of the next write, and takes them. An empty batch means that the stream
+    /// has ended. Cancelling this future loses no frames.
     pub async fn next(&self) -> Vec<F> {
         loop {
             {
                 let mut state = self.lock();
-                if state.is_ready || state.end == End::Finish {
-                    return state.take();
+                if state.is_ready || state.is_finished {
+                    return state.take_batch();
                 }
             }
-            self.wake.notified().await;
+            self.wake_writer.notified().await;
         }
     }
 }
 
 impl SendQueue {
-    /// Writes frames until the queue is finished or the stream fails, reporting the cost of each
-    /// write to `left`.
-    pub(crate) async fn write(&self, to: &mut FrameWriter, left: impl Fn(usize)) {
+    /// Writes frames until the queue is finished or the stream fails. After each write, `on_sent`
+    /// gets the total cost of its frames.
+    pub(crate) async fn write(&self, stream: &mut FrameWriter, on_sent: impl Fn(usize)) {
         loop {
             let frames = self.next().await;
             if frames.is_empty() {
@@ -230,39 +246,41 @@ impl SendQueue {
             }
 
             let cost = frames.iter().map(|frame| frame.cost).sum::<usize>();
-            if to.write_encoded(&mut coalesce(frames)).await.is_err() {
+            if stream.write_encoded(&mut coalesce(frames)).await.is_err() {
                 return;
             }
-            left(cost);
+            on_sent(cost);
         }
     }
 }
 
-/// Merges small frames into few buffers for one write.
+/// Returns the buffers for one write, in order. Each run of small frames is copied into one buffer,
+/// and each large frame keeps its own.
 fn coalesce(frames: Vec<EncodedFrame>) -> Vec<Bytes> {
     if matches!(&frames[..], [only] if only.bytes.len() >= SHARED_ALONE_BYTES) {
         return frames.into_iter().map(|frame| frame.bytes).collect();
     }
 
     let lengths = frames.iter().map(|frame| frame.bytes.len());
-    let copied = lengths.filter(|length| *length < SHARED_BYTES).sum();
-    let mut pieces = Vec::new();
-    let mut small = BytesMut::with_capacity(copied);
+    let small_bytes = lengths.filter(|length| *length < SHARED_BYTES).sum();
+    let mut buffers = Vec::new();
+    // All runs share this one allocation: `split` takes a run out, and leaves the spare capacity.
+    let mut small_run = BytesMut::with_capacity(small_bytes);
     for EncodedFrame { bytes, .. } in frames {
         if bytes.len() < SHARED_BYTES {
-            small.extend_from_slice(&bytes);
+            small_run.extend_from_slice(&bytes);
             continue;
         }
-        if !small.is_empty() {
-            pieces.push(small.split().freeze());
+        if !small_run.is_empty() {
+            buffers.push(small_run.split().freeze());
         }
-        pieces.push(bytes);
+        buffers.push(bytes);
     }
 
-    if !small.is_empty() {
-        pieces.push(small.freeze());
+    if !small_run.is_empty() {
+        buffers.push(small_run.freeze());
     }
-    pieces
+    buffers
 }
 
 #[cfg(test)]
@@ -318,20 +336,20 @@ mod tests {
     #[test]
     fn small_frames_are_merged_and_large_ones_are_not_copied() {
         let frames = [1, 2, SHARED_BYTES, 3, 4].map(frame);
-        let pieces = coalesce(frames.to_vec());
-        assert_eq!(pieces.iter().map(Bytes::len).collect::<Vec<_>>(), [3, SHARED_BYTES, 7]);
-        assert_eq!(pieces[1].as_ptr(), frames[2].bytes.as_ptr());
+        let buffers = coalesce(frames.to_vec());
+        assert_eq!(buffers.iter().map(Bytes::len).collect::<Vec<_>>(), [3, SHARED_BYTES, 7]);
+        assert_eq!(buffers[1].as_ptr(), frames[2].bytes.as_ptr());
     }
 
     const NOTHING: [usize; 0] = [];
 
-    /// What a writer would take now, by length.
-    fn ready(queue: &SendQueue) -> Vec<usize> {
+    /// Takes the frames that a writer would take now, and returns their lengths.
+    fn take_ready(queue: &SendQueue) -> Vec<usize> {
         let mut state = queue.lock();
         if !state.is_ready {
             return Vec::new();
         }
-        state.take().iter().map(|frame| frame.bytes.len()).collect()
+        state.take_batch().iter().map(|frame| frame.bytes.len()).collect()
     }
 
     #[test]
@@ -339,25 +357,29 @@ mod tests {
         let queue = <SendQueue>::default();
         assert_eq!(queue.hold(frame(1)), Hold::First);
         assert_eq!(queue.hold(frame(2)), Hold::Another);
-        assert_eq!(ready(&queue), NOTHING);
+        assert_eq!(take_ready(&queue), NOTHING);
         queue.release();
-        assert_eq!(ready(&queue), [1, 2]);
+        assert_eq!(take_ready(&queue), [1, 2]);
 
-        assert_eq!(queue.hold(frame(3)), Hold::First, "who waited before is gone");
-        assert_eq!(ready(&queue), NOTHING);
+        assert_eq!(
+            queue.hold(frame(3)),
+            Hold::First,
+            "the frames that were held earlier have been taken"
+        );
+        assert_eq!(take_ready(&queue), NOTHING);
         queue.push(frame(4));
-        assert_eq!(ready(&queue), [3, 4]);
+        assert_eq!(take_ready(&queue), [3, 4]);
 
         assert_eq!(queue.hold(frame(5)), Hold::First);
         queue.hold(frame(HOLD_BYTES - 6));
-        assert_eq!(ready(&queue), NOTHING);
+        assert_eq!(take_ready(&queue), NOTHING);
         queue.hold(frame(1));
-        assert_eq!(ready(&queue), [5, HOLD_BYTES - 6, 1]);
+        assert_eq!(take_ready(&queue), [5, HOLD_BYTES - 6, 1]);
 
         queue.hold(frame(WRITE_BYTES - 1));
         queue.hold(frame(2));
-        assert_eq!(ready(&queue), [WRITE_BYTES - 1]);
-        assert_eq!(ready(&queue), [2], "what did not fit goes next, without a ring");
+        assert_eq!(take_ready(&queue), [WRITE_BYTES - 1]);
+        assert_eq!(take_ready(&queue), [2], "a frame that did not fit needs no release");
         assert_eq!(queue.hold(frame(6)), Hold::First);
     }
 
@@ -366,13 +388,13 @@ mod tests {
         let queue = <SendQueue>::default();
         queue.hold(frame(1));
         queue.push(frame(2));
-        assert_eq!(ready(&queue), [1, 2]);
+        assert_eq!(take_ready(&queue), [1, 2]);
         queue.release();
         assert_eq!(queue.hold(frame(3)), Hold::First);
-        assert_eq!(ready(&queue), NOTHING);
+        assert_eq!(take_ready(&queue), NOTHING);
         queue.clear();
         queue.release();
-        assert_eq!(ready(&queue), NOTHING);
-        assert_eq!(queue.hold(frame(4)), Hold::First, "what is cleared keeps nobody company");
+        assert_eq!(take_ready(&queue), NOTHING);
+        assert_eq!(queue.hold(frame(4)), Hold::First, "a cleared frame no longer counts as held");
     }
 }

@@ -1,4 +1,8 @@
-//! The send queue of a client session, which holds either encoded frames or shared items.
+//! The send queue of a client session, whichever protocol the client speaks.
+//!
+//! Most clients get frames that are already encoded. An IRC connection gets the items themselves,
+//! because it translates them into IRC lines. [`SessionQueue`] lets the event loop control both
+//! kinds of queue in the same way.
 
 use std::sync::Arc;
 
@@ -6,11 +10,11 @@ use chatty_irc::Delivery;
 
 use super::send_queue::{Queued, SendQueue};
 
-/// Items for IRC connections. They are not encoded, and all recipients share them.
+/// A batch of items for IRC connections. The items are not encoded, and all recipients share them.
 #[derive(Clone, Debug)]
 pub struct Deliveries {
     pub items: Arc<[Delivery]>,
-    /// Their cost for backpressure, which is about their encoded size.
+    /// How much the batch counts towards a session's queue limit: about its encoded size in bytes.
     pub cost: usize,
 }
 
@@ -20,7 +24,7 @@ impl Queued for Deliveries {
     }
 }
 
-/// A session's queue, as the driver sees it.
+/// The event loop's handle to a session's queue.
 #[derive(Clone)]
 pub enum SessionQueue {
     /// For a client that speaks the client protocol.
@@ -42,7 +46,7 @@ impl From<Arc<SendQueue<Deliveries>>> for SessionQueue {
 }
 
 impl SessionQueue {
-    /// See [`SendQueue::release`].
+    /// Lets the frames that were held for batching be written. Returns whether there were any.
     pub(crate) fn release(&self) -> bool {
         match self {
             Self::Encoded(queue) => queue.release(),
@@ -50,7 +54,7 @@ impl SessionQueue {
         }
     }
 
-    /// See [`SendQueue::finish`].
+    /// Ends the session's output after what is already queued.
     pub(crate) fn finish(&self) {
         match self {
             Self::Encoded(queue) => queue.finish(),
@@ -58,7 +62,7 @@ impl SessionQueue {
         }
     }
 
-    /// See [`SendQueue::abort`].
+    /// Ends the session's output at once, and drops what is queued.
     pub(crate) fn abort(&self) {
         match self {
             Self::Encoded(queue) => queue.abort(),
