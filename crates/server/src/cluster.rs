@@ -1,11 +1,14 @@
 //! The commands that create a cluster with a roster and change its servers.
 //!
+//! This file has what they share: the result type [`Outcome`], a server's [`Address`], and
+//! questions to the operator. The commands themselves are in the submodules:
+//!
 //! - `new.rs`, `join.rs`, `enrol.rs`: setting up or repairing a server on this machine
-//! - `members.rs`: `invite`, `remove` and `set-address`, which a running server executes
-//! - `adopt.rs`: converting a cluster with a fixed list
+//! - `members.rs`: `invite`, `remove`, `set-address` and `set-site`, executed by a running server
+//! - `adopt.rs`: converting a cluster whose servers are a fixed list in `server.toml`
 //! - `recover.rs`, `refound.rs`: going on without a majority, or under new keys
-//! - `restore.rs`, `backup_choice.rs`, `drill.rs`: starting again from a backup, and practising that
-//! - `theft.rs`: what must change together with the keys
+//! - `restore.rs`, `backup_choice.rs`, `drill.rs`: restoring a backup, and practising that
+//! - `theft.rs`: what else must change when the cluster's keys are replaced
 //! - `serve`: creating, joining or resuming in the foreground
 //! - `options.rs`: the options that several of these share
 //! - `lifecycle.rs`: `status`, `start`, `restart` and `stop`
@@ -48,10 +51,11 @@ const DEFAULT_PORT: u16 = 7400;
 /// The outcome of a command. The error is a message for the operator.
 pub(crate) type Outcome<T = ()> = Result<T, Box<dyn std::error::Error>>;
 
-/// A server's address as the operator gives it, with an optional port.
+/// The host and UDP port at which other machines reach a server. The operator may leave out the
+/// port.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Address {
-    /// An IPv6 address is in brackets.
+    /// A DNS name or an IP address, in lower case. An IPv6 address is in brackets.
     host: String,
     port: u16,
 }
@@ -60,15 +64,22 @@ impl FromStr for Address {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
+        // A value from a `.env` file may still have its quotes.
         let text = unquote(text).to_ascii_lowercase();
-        let bare = text.parse::<Ipv6Addr>().map_or_else(|_| text.clone(), |ip| format!("[{ip}]"));
-        let full = [format!("{bare}:{DEFAULT_PORT}"), text]
-            .into_iter()
-            .find(|candidate| is_address(candidate));
-        let address = full.and_then(|full| {
-            let (host, port) = full.rsplit_once(':')?;
+
+        // Read the text first as a host without a port, and then as `host:port`.
+        let with_default_port = match text.parse::<Ipv6Addr>() {
+            Ok(ip) => format!("[{ip}]:{DEFAULT_PORT}"),
+            Err(_) => format!("{text}:{DEFAULT_PORT}"),
+        };
+        let host_and_port =
+            [with_default_port, text].into_iter().find(|candidate| is_address(candidate));
+        let address = host_and_port.and_then(|host_and_port| {
+            let (host, port) = host_and_port.rsplit_once(':')?;
             Some(Self { host: host.to_owned(), port: port.parse().ok()? })
         });
+
+        // A server can listen on `0.0.0.0` or `[::]`, but nobody can reach it there.
         address.filter(|address| !address.ip().is_some_and(|ip| ip.is_unspecified())).ok_or(
             "use the name or IP address at which other machines reach the server, with an optional \
              port, as in s1.example.org or 10.0.0.1:7400",
@@ -83,6 +94,7 @@ impl std::fmt::Display for Address {
 }
 
 impl Address {
+    /// The host as an IP address, or `None` if it is a DNS name other than `localhost`.
     fn ip(&self) -> Option<IpAddr> {
         match self.host.as_str() {
             "localhost" => Some(Ipv4Addr::LOCALHOST.into()),
@@ -90,12 +102,14 @@ impl Address {
         }
     }
 
-    /// Where a server with this address listens: on loopback only there, and otherwise everywhere,
-    /// since the address may be a router's, or change.
+    /// The socket address that a server with this address binds. A loopback address is bound as it
+    /// is. Otherwise the server listens on all interfaces, because its address may be a router's,
+    /// or may change.
     fn listen(&self) -> SocketAddr {
         SocketAddr::new(self.ip().filter(IpAddr::is_loopback).unwrap_or_else(any_ip), self.port)
     }
 
+    /// Looks up the socket addresses that this address stands for.
     fn resolve(&self) -> Outcome<Vec<SocketAddr>> {
         let found = self.to_string().to_socket_addrs().map_err(|error| {
             format!(
@@ -107,7 +121,9 @@ impl Address {
         Ok(found.collect())
     }
 
-    /// Whether this can still be this machine's address. A name may lead here through a router.
+    /// Whether this address could lead to this machine. An IP address must belong to one of its
+    /// interfaces, which binding tests. Any DNS name passes, since it may lead here through a
+    /// router.
     fn may_be_here(&self) -> bool {
         self.ip().is_none_or(|ip| UdpSocket::bind((ip, 0)).is_ok())
     }
@@ -119,12 +135,13 @@ impl Address {
         })
     }
 
-    /// Whether a server answers here.
+    /// Whether a QUIC server answers a probe at this address.
     fn answers(&self) -> bool {
         self.resolve().is_ok_and(|found| found.into_iter().any(probe::answers))
     }
 
-    /// Checks that a new server on this machine could have this address.
+    /// Checks that a new server on this machine could have this address: the host resolves, the
+    /// port can be bound, and no other server answers there.
     fn check_free(&self) -> Outcome {
         let Self { host, port } = self;
         self.resolve()?;
@@ -142,6 +159,8 @@ impl Address {
     }
 }
 
+/// The IP address for listening on all interfaces: `::` if this machine has IPv6, or else
+/// `0.0.0.0`.
 fn any_ip() -> IpAddr {
     match UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0)) {
         Ok(_) => Ipv6Addr::UNSPECIFIED.into(),
@@ -154,7 +173,8 @@ pub(crate) fn server_name(text: &str) -> Result<ServerName, &'static str> {
     ServerName::new(text).map_err(|_| "a server's name has 1 to 32 of a-z, 0-9 and '-', as in s2")
 }
 
-/// Says what will happen, and asks whether to go on if there is a terminal.
+/// Prints what a command is about to do. If standard input is a terminal, it also asks whether to
+/// go on, and fails unless the operator agrees.
 pub(crate) fn confirm(effect: &str) -> Outcome {
     print_err(effect);
     if !io::stdin().is_terminal() || matches!(prompt("Go on? [y/N]")?.as_str(), "y" | "yes") {
@@ -163,6 +183,7 @@ pub(crate) fn confirm(effect: &str) -> Outcome {
     Err("nothing was changed".into())
 }
 
+/// Prints a question, and returns the next line of standard input, trimmed and in lower case.
 fn prompt(question: &str) -> Outcome<String> {
     print_err(question);
     let answer = io::stdin().lines().next().ok_or("nothing was changed")??;
@@ -178,8 +199,8 @@ mod tests {
         let parsed = |text: &str| text.parse::<Address>().map(|address| address.to_string()).ok();
         assert_eq!(parsed("S1.example.org").unwrap(), "s1.example.org:7400");
         assert_eq!(parsed("10.0.0.1:7").unwrap(), "10.0.0.1:7");
-        for six in ["2001:db8::1", "[2001:db8::1]", "[2001:db8::1]:7400"] {
-            assert_eq!(parsed(six).unwrap(), "[2001:db8::1]:7400");
+        for ipv6 in ["2001:db8::1", "[2001:db8::1]", "[2001:db8::1]:7400"] {
+            assert_eq!(parsed(ipv6).unwrap(), "[2001:db8::1]:7400");
         }
         for wrong in ["", "0.0.0.0", "https://s1.example.org", "s1:0", "s1:x", "a b", "a\"b"] {
             assert_eq!(parsed(wrong), None, "{wrong}");

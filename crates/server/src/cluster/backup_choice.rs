@@ -1,9 +1,13 @@
-//! Chooses and verifies the backup for `chatty-server recover --from`, which names a file, a folder
-//! of backups, or standard input.
+//! Chooses, verifies and restores the backup for `chatty-server recover --from`, which names a
+//! file, a folder of backups, or standard input.
 //!
-//! Other backups in the same folder can supply files that the chosen one lacks. Every restore or
-//! replacement of the keys starts a new "history". If a folder has backups of diverging histories,
-//! the operator has to choose one.
+//! A backup holds a server's events and its attachments, which the messages here call "files".
+//! Other backups in the same folder can supply attachments that the chosen one lacks.
+//!
+//! Every restore or replacement of the keys is a *recovery*, and starts a new *history* of the
+//! chat. A backup's *lineage* lists the recoveries that came before it. Histories diverge if, for
+//! example, the original cluster goes on after its backup was restored elsewhere. If a folder has
+//! backups of diverging histories, the operator has to choose one.
 
 use std::fs::File;
 use std::io::{self, BufReader, IsTerminal as _, Seek as _};
@@ -17,26 +21,27 @@ use chatty_services::system::console::print_err;
 
 use super::{Outcome, prompt};
 
-/// How many other backups are searched for missing files.
+/// How many other backups are searched for missing attachments.
 const OTHERS_MAX: usize = 500;
 
-/// A verified backup. Its files are kept open, because the data is written as the service's user,
-/// who may not be able to open them.
+/// A verified backup. It and its supplements are kept open, because the restore runs as the
+/// service's user, who may not be allowed to open them.
 pub(super) struct ChosenBackup {
     pub(super) summary: Summary,
-    /// Whether it was chosen among the backups of several servers.
+    /// Whether this backup was chosen among the backups of several servers.
     pub(super) is_from_shared_folder: bool,
     path: PathBuf,
     file: File,
-    /// The chat's other backups in the same folder.
+    /// The same cluster's other backups in this backup's folder, newest first.
     neighbours: Vec<FoundBackup>,
-    /// The neighbours that are searched for missing files.
+    /// The opened neighbours that are searched for missing attachments.
     supplements: Vec<File>,
 }
 
 impl ChosenBackup {
-    /// Reads the backup `from`, or the best intact one if that is a folder. A backup that arrives
-    /// as a stream is copied into the folder `scratch`.
+    /// Reads the backup `from`. If that is a folder, it takes the best intact backup in it: one of
+    /// a remote site if `is_for_site`, and otherwise one of the main site. A backup that arrives as
+    /// a stream is copied into the folder `scratch`.
     pub(super) fn find(from: &Path, is_for_site: bool, scratch: &Path) -> Outcome<Self> {
         if !from.is_dir() {
             return Self::read(from, scratch);
@@ -51,6 +56,7 @@ impl ChosenBackup {
                         backup.file.display(),
                         utc_minute(backup.taken_ms)
                     ));
+                    // `slot` is the name of the server that was backed up.
                     let is_from_shared_folder =
                         found.iter().any(|other| other.source.slot != backup.source.slot);
                     return Ok(Self { is_from_shared_folder, ..chosen });
@@ -64,20 +70,26 @@ impl ChosenBackup {
         Err(format!("{} has no intact backup{advice}", from.display()).into())
     }
 
+    /// Opens and verifies one backup, and finds its neighbours.
     fn read(path: &Path, scratch: &Path) -> Outcome<Self> {
         let mut file = open(path, scratch).map_err(FileError::new(path, "reading"))?;
         let summary = backup::verify_from(path, BufReader::new(&file))?;
         file.rewind()?;
-        let mut neighbours =
-            if path.is_file() { backups_in(&path.with_file_name(".")) } else { Vec::new() };
+
+        // A stream has no folder, and so no neighbours.
+        let folder = path.with_file_name(".");
+        let mut neighbours = if path.is_file() { backups_in(&folder) } else { Vec::new() };
         neighbours.retain(|other| {
             other.source.cluster == summary.source.cluster
                 && other.file.file_name() != path.file_name()
         });
 
-        let needed = if summary.missing_files > 0 { OTHERS_MAX } else { 0 };
-        let supplements =
-            neighbours.iter().take(needed).flat_map(|other| File::open(&other.file)).collect();
+        let supplements_max = if summary.missing_files > 0 { OTHERS_MAX } else { 0 };
+        let supplements = neighbours
+            .iter()
+            .take(supplements_max)
+            .filter_map(|other| File::open(&other.file).ok())
+            .collect();
         Ok(Self {
             summary,
             is_from_shared_folder: false,
@@ -88,7 +100,8 @@ impl ChosenBackup {
         })
     }
 
-    /// Refuses keys that another backup shows to have been replaced.
+    /// Fails if this backup contains the cluster's keys, and a neighbour shows that they were
+    /// replaced later.
     pub(super) fn check_keys_are_current(&self) -> Outcome {
         let Some(setup) = self.summary.setup.as_ref().filter(|setup| setup.keys.is_some()) else {
             return Ok(());
@@ -110,12 +123,14 @@ impl ChosenBackup {
         Ok(())
     }
 
-    /// How many files no server had completely when the backup was taken, if it records that.
+    /// How many attachments the server was not expected to have when it took the backup, such as
+    /// unfinished uploads. Returns `None` if the backup doesn't record that.
     pub(super) fn unavailable_files(&self) -> Option<u64> {
         Some(self.summary.setup.as_ref()?.coverage?.unavailable_files)
     }
 
-    /// Writes the database and the files.
+    /// Writes the database and the attachments into the folder `data`. Returns a summary of what
+    /// was restored, which includes the attachments from other backups.
     pub(super) fn restore(self, data: &Path) -> Outcome<Summary> {
         let restored =
             backup::write_database(data, &self.path, self.file, &self.summary, self.supplements)?;
@@ -137,7 +152,8 @@ impl ChosenBackup {
     }
 }
 
-/// Lists the folder's backups of a remote site if `is_for_site`, and otherwise of the main site.
+/// Lists the folder's backups of a remote site if `is_for_site`, and otherwise of the main site,
+/// newest first. Fails if the folder mixes clusters or remote sites, or has only the other kind.
 fn candidates(folder: &Path, is_for_site: bool) -> Outcome<Vec<FoundBackup>> {
     let name = folder.display();
 
@@ -152,25 +168,27 @@ fn candidates(folder: &Path, is_for_site: bool) -> Outcome<Vec<FoundBackup>> {
         .into());
     }
 
-    let has_any = !found.is_empty();
+    let folder_has_backups = !found.is_empty();
     found.retain(|backup| backup.site.is_some() == is_for_site);
     if found.windows(2).any(|pair| pair[0].site != pair[1].site) {
         return Err(format!("{name} has backups of several sites; name one file").into());
     }
 
-    if has_any && found.is_empty() {
-        let what = if is_for_site {
+    if folder_has_backups && found.is_empty() {
+        let wanted_and_advice = if is_for_site {
             "a site; leave out --site to restore the main site"
         } else {
             "the main site; add --site to restore a site, or name a file"
         };
-        return Err(format!("{name} has no backup of {what}").into());
+        return Err(format!("{name} has no backup of {wanted_and_advice}").into());
     }
     Ok(found)
 }
 
-/// Returns the backups of one history, the best first. Asks the operator if there are several
-/// histories.
+/// Returns the backups of one history, and asks the operator if several histories diverge.
+///
+/// The best backup comes first. That is the newest, unless its server was cut off and lacked
+/// events.
 fn choose_history(found: &[FoundBackup]) -> Outcome<Vec<&FoundBackup>> {
     let mut histories = histories(found);
     if histories.len() <= 1 {
@@ -179,15 +197,16 @@ fn choose_history(found: &[FoundBackup]) -> Outcome<Vec<&FoundBackup>> {
 
     let mut list = "the folder has diverging histories:".to_owned();
     for (number, best) in (1..).zip(histories.iter().filter_map(|history| history.first())) {
-        let origin = match best.lineage.history() {
+        // `history` returns the recovery with which this history began.
+        let beginning = match best.lineage.history() {
             Some(recovery) => {
-                let what = if recovery.has_new_keys { "got new keys" } else { "restored" };
-                format!("{what} on {}", utc_minute(recovery.at_ms))
+                let event = if recovery.has_new_keys { "got new keys" } else { "restored" };
+                format!("{event} on {}", utc_minute(recovery.at_ms))
             }
             None => "the original".to_owned(),
         };
         list += &format!(
-            "\n  {number}. {origin}, last saved on {}: {}",
+            "\n  {number}. {beginning}, last saved on {}: {}",
             utc_minute(best.taken_ms),
             best.file.display()
         );
@@ -203,7 +222,8 @@ fn choose_history(found: &[FoundBackup]) -> Outcome<Vec<&FoundBackup>> {
     Ok(history)
 }
 
-/// Opens a backup. It is read twice, so a stream is first copied to a nameless file in `scratch`.
+/// Opens a backup. The path `-` stands for standard input. A backup is read twice, to verify and to
+/// restore it, so a stream is first copied to a nameless file in `scratch`.
 fn open(from: &Path, scratch: &Path) -> io::Result<File> {
     let mut stream: Box<dyn io::Read> = if from == Path::new("-") {
         Box::new(io::stdin())

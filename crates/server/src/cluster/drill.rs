@@ -1,5 +1,8 @@
 //! `chatty-server recover --drill`: proves that a backup can be restored, without changing the
 //! server. It restores the backup into a temporary folder, and reads everything back.
+//!
+//! The drill fails if events are lost, if attachments ("files") are missing that the backup should
+//! have, or if the backup's keys are not valid.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
@@ -22,6 +25,8 @@ use super::recover::Recover;
 /// The disk space that a drill leaves free, because a server may use the same volume.
 const RESERVE_BYTES: u64 = 512 << 20;
 
+/// Runs the drill on the backup, or folder of backups, `from`. `dir` is the server's folder if
+/// `--dir` names it, and `recover` has the command's other options.
 pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome {
     let mut builder = tempfile::Builder::new();
     builder.prefix("chatty-drill-").permissions(Permissions::from_mode(0o700));
@@ -32,48 +37,54 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
         .tempdir()
         .or_else(|error| builder.tempdir_in(&home.dir).or(Err(error)))
         .map_err(|error| format!("{error}; set TMPDIR to a writable folder"))?;
-    let _cleaner = delete_on_signal(folder.path().to_owned())?;
+    let _signal_handler = delete_on_signal(folder.path().to_owned())?;
 
     let chosen = ChosenBackup::find(from, recover.site, folder.path())?;
     check_free_space(folder.path(), &chosen)?;
 
-    let keys = check_keys(&chosen)?;
-    let restored_site =
-        chosen.summary.setup.as_ref().and_then(|setup| setup.site_of(chosen.summary.source.server));
-    let unavailable = chosen.unavailable_files().unwrap_or(0);
+    let keys_report = check_keys(&chosen)?;
+    let setup = chosen.summary.setup.as_ref();
+    let is_from_remote_site =
+        setup.and_then(|setup| setup.site_of(chosen.summary.source.server)).is_some();
+    // Some files, such as unfinished uploads, are not expected to be in the backup.
+    let missing_files_allowed = chosen.unavailable_files().unwrap_or(0);
+
     let restored = chosen.restore(folder.path())?;
-    let (read, messages) = backup::read_back(folder.path(), &restored)?;
+    let (read_back, messages) = backup::read_back(folder.path(), &restored)?;
     folder.close()?;
 
     print_out(format!(
-        "Backup: from {}, taken on {}\nMessages: {messages}\nEvents: {}\nFiles: {}\nMissing files: {}\nKeys: {keys}",
+        "Backup: from {}, taken on {}\nMessages: {messages}\nEvents: {}\nFiles: {}\nMissing files: {}\nKeys: {keys_report}",
         restored.source.slot,
         utc_minute(restored.taken_ms),
-        read.events,
-        read.files,
-        read.missing_files
+        read_back.events,
+        read_back.files,
+        read_back.missing_files
     ))?;
 
-    if read.events != restored.events {
+    if read_back.events != restored.events {
         return Err(format!(
             "the backup has {} events, but {} were restored",
-            restored.events, read.events
+            restored.events, read_back.events
         )
         .into());
     }
-    if read.missing_files > unavailable {
+    if read_back.missing_files > missing_files_allowed {
         return Err("a restore would lack files; put the other servers' backups in the same folder, or take a new one".into());
     }
-    if read.missing_files > 0 && restored_site.is_some() && !recover.site {
+    if read_back.missing_files > 0 && is_from_remote_site && !recover.site {
         return Err("this backup is from a site, which has only the files that were opened there; use one of the main site, or add --site".into());
     }
     Ok(print_out("The backup can be restored. Nothing was changed.")?)
 }
 
+/// Checks that the volume of `folder` has space for twice the backup's size, plus the reserve.
 fn check_free_space(folder: &Path, chosen: &ChosenBackup) -> Outcome {
     let volume = rustix::fs::statvfs(folder)?;
+    // The number of blocks that an ordinary user may still use, times the size of a block.
+    let available = volume.f_bavail.saturating_mul(volume.f_frsize);
     let needed = chosen.summary.bytes.saturating_mul(2).saturating_add(RESERVE_BYTES);
-    if volume.f_bavail.saturating_mul(volume.f_frsize) < needed {
+    if available < needed {
         return Err(format!(
             "a drill needs {} of free space; set TMPDIR to a folder that has it",
             format_size(needed)

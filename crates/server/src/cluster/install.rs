@@ -1,7 +1,13 @@
 //! Writes the files that make a folder a server of a cluster: its keys, its roster and
 //! `server.toml`. It also edits the `server.toml` of a stopped server.
 //!
-//! `server.toml` is written last, and every step can be repeated after an interruption.
+//! [`install`] takes the contents from a [`Grant`], which the admitting server sends, or which
+//! `new` makes for a cluster's first server. `server.toml` is written last, and every step can be
+//! repeated after an interruption. A new or edited configuration is parsed before it is written, so
+//! that invalid settings never replace valid ones.
+//!
+//! "Hosting" means the settings for how browsers reach the web app: its port, and its certificate
+//! or reverse proxy.
 
 use std::fs;
 
@@ -28,33 +34,41 @@ use super::{Address, Outcome};
 pub(super) const HTTPS_PORT: u16 = 443;
 /// The copy of the root certificate for the ACME directory, beside `server.toml`.
 const ACME_AUTHORITY: &str = "acme-authority.pem";
-/// The keys and sections that describe a machine, whichever cluster it is in.
+/// The keys and sections of `server.toml` that describe the machine rather than its cluster. A new
+/// configuration takes them over from the old one.
 const MACHINE_KEYS: [&str; 5] = ["backup", "log", "memory", "monitoring", "search"];
 
 /// The configuration of a folder's previous server, whose data may be gone.
 pub(super) struct OldConfig {
     pub(super) config: Config,
-    /// Whether it has the keys in the data folder, and no list of servers.
-    is_of_member: bool,
+    /// Whether the file is of the kind that [`install`] writes: it has no fixed list of servers,
+    /// and its keys and certificates are in the data folder.
+    is_roster_based: bool,
 }
 
 impl OldConfig {
+    /// Reads the folder's `server.toml`. Returns `None` if it is missing or invalid.
     pub(super) fn read(home: &Home) -> Option<Self> {
         let file = home.config_file();
         let text = files::read(&file).ok()?;
         let name = config::name_in(&file)?;
-        let has_list = text.parse::<toml::Table>().ok()?.contains_key("servers");
-        let config = config::load(&file)
-            .ok()
-            .or_else(|| parse_alone(home, &name, &"localhost".parse().ok()?, &text).ok())?;
-        let keys = [&config.key, &config.certificate, &config.authority, &config.token_key];
-        Some(Self {
-            is_of_member: !has_list && keys.iter().all(|key| key.parent() == Some(&config.data)),
-            config,
-        })
+        let has_fixed_list = text.parse::<toml::Table>().ok()?.contains_key("servers");
+        let config = match config::load(&file) {
+            Ok(config) => config,
+            // Loading needs the roster, which may have been lost with the data.
+            Err(_) => {
+                let placeholder: Address = "localhost".parse().ok()?;
+                parse_alone(home, &name, &placeholder, &text).ok()?
+            }
+        };
+
+        let credentials = [&config.key, &config.certificate, &config.authority, &config.token_key];
+        let is_roster_based =
+            !has_fixed_list && credentials.iter().all(|path| path.parent() == Some(&config.data));
+        Some(Self { config, is_roster_based })
     }
 
-    /// The settings for how the old server's web app was reached, or `None` if it had the defaults.
+    /// The old server's hosting settings, or `None` if it had the defaults.
     pub(super) fn hosting(&self) -> Option<Settings> {
         Settings::of(&self.config)
             .ok()
@@ -65,27 +79,31 @@ impl OldConfig {
     pub(super) fn suits(&self, address: &Address) -> bool {
         let listen = self.config.listen;
         let web = &self.config.web;
-        let is_named = |origin: &String| origin.split([':', '/']).any(|part| part == address.host);
-        listen == address.listen()
-            && (web.https.is_none() || web.address.as_ref().is_none_or(is_named))
+        // If the server provides HTTPS itself, the web app's URL must have the new address's host.
+        let has_same_host = |url: &String| url.split([':', '/']).any(|part| part == address.host);
+        let web_suits = web.https.is_none() || web.address.as_ref().is_none_or(has_same_host);
+        listen == address.listen() && web_suits
     }
 }
 
 /// Sets the folder up for the member that `grant` admits, whose private key is `key`. Messages that
-/// are already in the folder are kept, and so is the `old` configuration if it fits that member.
+/// are already in the folder are kept. So is the `old` configuration, if it is roster-based and has
+/// that member's name.
 pub(super) fn install(home: &Home, grant: &Grant, key: &str, old: Option<&OldConfig>) -> Outcome {
-    let (identity, _) = identity_of(&grant.certificate)?;
+    let (identity, _validity) = identity_of(&grant.certificate)?;
+    let name = &identity.slot;
     let authority = Authority::load(&grant.authority_certificate, &grant.authority_key)?;
     let member = grant.view.roster.member(identity.server).ok_or("it is not in the roster")?;
     let address: Address = grant.view.address(member).parse()?;
 
     let sections =
         sections(grant.settings.clone(), grant.view.roster.public_name.as_ref(), &address);
-    let text = config::member_template(&identity.slot, address.listen(), &sections);
-    check_config(home, &identity.slot, &address, &text)?;
+    let text = config::member_template(name, address.listen(), &sections);
+    check_config(home, name, &address, &text)?;
 
+    // Take over the old machine settings, unless they make the configuration invalid.
     let text = with_machine_keys(home, &text)
-        .filter(|merged| check_config(home, &identity.slot, &address, merged).is_ok())
+        .filter(|merged| check_config(home, name, &address, merged).is_ok())
         .unwrap_or(text);
 
     as_owner_of(&home.dir, || {
@@ -93,18 +111,21 @@ pub(super) fn install(home: &Home, grant: &Grant, key: &str, old: Option<&OldCon
         write_credentials(home, grant, key)?;
         data.save_roster(&StoredRoster::new(authority.roster_key(), grant.view.clone()))?;
 
-        // A new disk has acknowledged nothing, so it has lost nothing. A damaged database is
-        // repaired when the server starts.
+        // The folder now counts as a new disk, which has acknowledged nothing and so has lost
+        // nothing. Mark an existing database as healthy. One that does not open is repaired when
+        // the server starts.
         if let Ok(mut database) = store::open_to_read(&data.database()) {
             database.commit(&Batch { disk_health: Some(DiskHealth::Sound), ..Batch::default() })?;
         }
-        if old.is_some_and(|old| old.is_of_member && old.config.name == identity.slot) {
+
+        if old.is_some_and(|old| old.is_roster_based && old.config.name == *name) {
             return Ok(());
         }
         write_config(home, &grant.settings, &text)
     })
 }
 
+/// Writes the keys and certificates into the data folder. `key` is the server's private key.
 fn write_credentials(home: &Home, grant: &Grant, key: &str) -> Outcome {
     let contents = [
         ("server.key", key, Readable::ByOwner),
@@ -113,8 +134,8 @@ fn write_credentials(home: &Home, grant: &Grant, key: &str) -> Outcome {
         ("authority.pem", &grant.authority_certificate, Readable::ByAll),
         ("token.key", &grant.token_key, Readable::ByOwner),
     ];
-    for (name, text, who) in contents {
-        files::write(&home.data().join(name), text, who)?;
+    for (name, text, readable) in contents {
+        files::write(&home.data().join(name), text, readable)?;
     }
     Ok(())
 }
@@ -124,7 +145,8 @@ fn write_credentials(home: &Home, grant: &Grant, key: &str) -> Outcome {
 fn with_machine_keys(home: &Home, text: &str) -> Option<String> {
     let mut old: toml::Table = files::read(&home.config_file()).ok()?.parse().ok()?;
     old.retain(|key, value| {
-        MACHINE_KEYS.contains(&key) && value.as_table().is_none_or(|section| !section.is_empty())
+        let is_empty_section = value.as_table().is_some_and(|section| section.is_empty());
+        MACHINE_KEYS.contains(&key) && !is_empty_section
     });
     if old.is_empty() {
         return None;
@@ -135,20 +157,25 @@ fn with_machine_keys(home: &Home, text: &str) -> Option<String> {
     Some(new.to_string())
 }
 
-/// The keys of `server.toml` that differ from the defaults.
+/// Turns settings into the sections of `server.toml` for a server at `address`. They contain only
+/// the keys that differ from the defaults.
 fn sections(settings: Settings, public_name: Option<&String>, address: &Address) -> Sections {
+    // `web` has the keys that all servers share, and `own_web` those of this machine alone.
     let mut web = settings.web;
     web.extend(settings.own_web);
+
+    // `web_port` is set if the server provides HTTPS itself.
     if let Some(port) = settings.web_port {
         let listen = std::net::SocketAddr::new(address.listen().ip(), port);
         let host = public_name.unwrap_or(&address.host);
-        let port = if port == HTTPS_PORT || settings.is_forwarded {
+        // `is_forwarded` means that browsers use port 443, which is forwarded to `port`.
+        let port_suffix = if port == HTTPS_PORT || settings.is_forwarded {
             String::new()
         } else {
             format!(":{port}")
         };
         web.insert("listen".into(), Value::Array(vec![listen.to_string().into()]));
-        web.insert("address".into(), format!("https://{host}{port}").into());
+        web.insert("address".into(), format!("https://{host}{port_suffix}").into());
     }
 
     if settings.acme_authority.is_some() {
@@ -167,7 +194,8 @@ fn sections(settings: Settings, public_name: Option<&String>, address: &Address)
     }
 }
 
-/// Writes `server.toml`, and keeps a different previous version as `server.toml.old`.
+/// Writes `text` to `server.toml`, and keeps a different previous version as `server.toml.old`. If
+/// `settings` have a root certificate for the ACME directory, that is written too.
 fn write_config(home: &Home, settings: &Settings, text: &str) -> Outcome {
     if let Some(root) = &settings.acme_authority {
         files::write(&home.dir.join(ACME_AUTHORITY), root, Readable::ByAll)?;
@@ -182,7 +210,8 @@ fn write_config(home: &Home, settings: &Settings, text: &str) -> Outcome {
     Ok(files::write(&file, text, Readable::ByAll)?)
 }
 
-/// Rewrites the `[web]` section of a stopped server if it differs from these settings.
+/// Rewrites the `[web]` section of a stopped server so that it has the `hosting` settings. If it
+/// has them already, nothing is written.
 pub(super) fn change_hosting(
     home: &Home,
     config: &Config,
@@ -194,7 +223,8 @@ pub(super) fn change_hosting(
     settings.replace_hosting(hosting);
     let web = Value::Table(sections(settings.clone(), public_name, address).web);
     let mut file: toml::Table = config::from_toml(&config.file, &files::read(&config.file)?)?;
-    if file.insert("web".into(), web.clone()) == Some(web) {
+    let old_web = file.insert("web".into(), web.clone());
+    if old_web == Some(web) {
         return Ok(());
     }
 
@@ -214,6 +244,7 @@ pub(super) fn check_settings(
     check_config(home, name, address, &text)
 }
 
+/// Checks that `text` is a valid `server.toml` for the server with this name and address.
 fn check_config(home: &Home, name: &ServerName, address: &Address, text: &str) -> Outcome {
     parse_alone(home, name, address, text).map(drop)
 }
@@ -246,10 +277,14 @@ fn change_key(file: &mut toml::Table, section: &str, key: &str, value: Option<&S
     let table = file.entry(section).or_insert_with(|| toml::Table::new().into());
     let table = table.as_table_mut().ok_or("server.toml is not valid")?;
     match value {
-        Some(value) => drop(table.insert(key.into(), value.as_str().into())),
+        Some(value) => {
+            table.insert(key.into(), value.as_str().into());
+        }
         // The other keys of `[irc]` are refused without `listen`.
         None if (section, key) == ("irc", "listen") => table.clear(),
-        None => drop(table.remove(key)),
+        None => {
+            table.remove(key);
+        }
     }
     Ok(())
 }

@@ -1,9 +1,16 @@
 //! `chatty-server join`: makes this machine a server of the cluster that issued a join link,
 //! whatever state its folder is in.
 //!
-//! A server that the cluster still lists keeps its identity and is only reconnected. Any other is
-//! admitted as a new one by `enrol.rs`. In this file, `theirs` is the view (the roster and the
-//! addresses) that the link's cluster reports.
+//! A server that the cluster still lists keeps its identity, and is only reconnected. Any other is
+//! admitted as a new one by `enrol.rs`. So is a listed server whose data turns out to be an older
+//! copy, such as a restored snapshot. A member can also run `join` without a join link, which just
+//! starts it.
+//!
+//! A *join link* is the secret URL that `new` or `invite` prints, whereas a *link* in
+//! [`LinkSummary`] is a connection between two servers. `cluster_view` is the roster and addresses
+//! that the join link's cluster reports. A roster identifies a server by its *disk*, the ID of its
+//! data folder. Each recovery or restore starts a new *era* of rosters, so one chat can end up with
+//! two clusters, and `join` can move a server from one to the other.
 
 use std::io::{self, IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
@@ -32,12 +39,12 @@ use super::home::Home;
 use super::options::{ClusterOptions, ProxyOptions, SiteOptions};
 use super::{Address, Outcome, confirm, members, server_name, service};
 
-/// The most input that is searched for a link, in bytes.
+/// The most input that is searched for a join link, in bytes.
 const INPUT_BYTES: u64 = 64 * 1024;
-/// How long a member may take to link with the cluster, even over a slow network.
-const LINK_LIMIT: Duration = Duration::from_secs(60);
-/// How long the others may take to tell a linked member that its disk is an older copy.
-const VERDICT_WAIT: Duration = Duration::from_millis(500);
+/// How long a member may take to connect to another voter, even over a slow network.
+const CONNECT_LIMIT: Duration = Duration::from_secs(60);
+/// How long the others may take to tell a connected member that its disk is an older copy.
+const ROLLBACK_NOTICE_WAIT: Duration = Duration::from_millis(500);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const FORKED: &str = "this server has seen two versions of one log, so a running server was cloned; follow \
                       \"Resolve a fork\" in docs/operate/troubleshooting.md";
@@ -114,14 +121,17 @@ impl Join {
     }
 }
 
+/// Executes `join` once the folder and the join link are known. Without a join link, the folder's
+/// server is started as it is.
 fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
+    // A server that was just removed may still be shutting down.
     if config::load(&home.config_file()).is_ok_and(|config| members::has_left(&config)) {
         service::await_exit(&home.data());
     }
 
     let previous = Previous::read(&home)?;
     let config = match &link {
-        Some(link) => repair(join, &home, link, &previous)?,
+        Some(link) => start_in_cluster(join, &home, link, &previous)?,
         None => service::start(&home)?,
     };
     let summary = control::roster(&config, RosterCommand::AwaitReady, |line| print_err(line))?;
@@ -129,14 +139,16 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
         check_unforked(&config)?;
     }
 
-    let given = join.client_address.as_ref().map(Address::to_string);
-    if let Some(address) = given.or_else(|| previous.placement?.client_address) {
+    // Without `--client-address`, keep the client address of the folder's previous server.
+    let given_address = join.client_address.as_ref().map(Address::to_string);
+    if let Some(address) = given_address.or_else(|| previous.placement?.client_address) {
         members::set_client_address(&config, config.name.clone(), address)?;
     }
 
     members::print_web_advice(&config)?;
     warn_of_unused_options(join, &config);
-    for failure in control::links(&config).map(|links| links.bind_failures).unwrap_or_default() {
+    let bind_failures = control::links(&config).map(|links| links.bind_failures);
+    for failure in bind_failures.unwrap_or_default() {
         print_err(format!(
             "warning: {} {failure}. Stop the program that has the port, or change `listen` in {} and restart.",
             config.name,
@@ -146,7 +158,7 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
     Ok(print_out(format!("{} has joined at {}. {summary}", config.name, config.address()))?)
 }
 
-/// Warns of options that had no effect, because a repair kept the folder's configuration.
+/// Warns of options that had no effect, because the folder's old configuration was kept.
 fn warn_of_unused_options(join: &Join, config: &Config) {
     let warn = |option: &str, key: &str| {
         print_err(format!(
@@ -163,15 +175,24 @@ fn warn_of_unused_options(join: &Join, config: &Config) {
     }
 }
 
-/// Starts the folder's server as a member of the link's cluster. The server keeps its identity if
-/// that cluster still lists it and its data is not an older copy.
-fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Outcome<Config> {
+/// Starts the folder's server as a member of the join link's cluster. The server keeps its identity
+/// if that cluster still lists it and its data is not an older copy.
+fn start_in_cluster(
+    join: &Join,
+    home: &Home,
+    link: &JoinLink,
+    previous: &Previous,
+) -> Outcome<Config> {
     let Inspection { roster, cluster, .. } =
         serde_json::from_str(&call_any(link, &Request::Inspect)?)?;
-    let theirs = roster
+    let cluster_view = roster
         .ok_or("that cluster has a fixed server list; convert it with `chatty-server adopt`")?
         .view;
-    if previous.owner.zip(cluster).is_some_and(|((own, _), cluster)| own != cluster) {
+
+    // All clusters of one chat have the same cluster ID.
+    if let Some((own_cluster, _)) = previous.owner
+        && cluster.is_some_and(|cluster| cluster != own_cluster)
+    {
         return Err(OTHER_CHAT.into());
     }
 
@@ -183,13 +204,15 @@ fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Out
         && previous.roster.is_some()
     {
         let has_same_keys = members::fingerprint(&config).is_ok_and(|own| own == link.authority);
-        if has_same_keys
+        let may_keep_identity = has_same_keys
             && is_member(home)
+            // A server deletes the authority's key when it is removed.
             && authority::key_file(&config.data).exists()
-            && is_listed(join, previous, &theirs)
-        {
-            let config = reconnect(home, &theirs)?;
-            if !await_link(&config, &theirs)?.is_rolled_back {
+            && is_listed(join, previous, &cluster_view);
+        if may_keep_identity {
+            let config = reconnect(home, &cluster_view)?;
+            let links = await_link_to_voter(&config, &cluster_view)?;
+            if !links.is_rolled_back {
                 return Ok(config);
             }
             print_err(format!(
@@ -197,11 +220,11 @@ fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Out
                 config.name
             ));
         } else if !join.yes {
-            confirm_leaving(&config, previous, &theirs, has_same_keys)?;
+            confirm_leaving(&config, previous, &cluster_view, has_same_keys)?;
         }
     }
 
-    join_with_new_identity(join, home, link, &theirs)
+    join_with_new_identity(join, home, link, &cluster_view)
 }
 
 /// Stops the folder's server, has the cluster admit it as a new one, and starts it.
@@ -209,25 +232,27 @@ fn join_with_new_identity(
     join: &Join,
     home: &Home,
     link: &JoinLink,
-    theirs: &ClusterView,
+    cluster_view: &ClusterView,
 ) -> Outcome<Config> {
     let was_running = service::running(home).is_some();
+    // The server stays stopped until `pause` is dropped.
     let pause = service::halt(home)?;
     print_err("Asking the cluster to admit this server.");
-    let enrolled = enrol(join, home, link, theirs);
+    let enrolled = enrol(join, home, link, cluster_view);
     if enrolled.is_err() && was_running {
-        // Bring the old server back before reporting the failure.
+        // Discard the unfinished join and bring the old server back. Then return the error.
         files::remove(&Pending::file(home))?;
         drop(pause);
         let config = service::start(home)?;
-        return enrolled.map(|_| config);
+        return enrolled.map(|_proof| config);
     }
 
     drop(pause);
     let proof = enrolled?;
     let config = service::start(home)?;
 
-    // A server at a site can be behind NAT, so the cluster need not be able to reach it.
+    // Ask the cluster to dial the new server, to test that it can be reached. A server at a site
+    // can be behind NAT, so it is not tested.
     let has_site =
         Previous::read(home)?.placement.is_some_and(|placement| placement.site.is_some());
     if !has_site
@@ -254,34 +279,39 @@ fn check_unforked(config: &Config) -> Outcome {
 
 /// Whether the cluster lists the folder's server as the options describe it, in a roster that
 /// this server would accept.
-fn is_listed(join: &Join, previous: &Previous, theirs: &ClusterView) -> bool {
-    let Some(((_, disk), stored)) = previous.owner.zip(previous.roster.as_ref()) else {
-        return false;
-    };
-    let Some(member) = theirs.roster.member(disk) else {
-        return false;
-    };
-    let own = &stored.view.roster;
+fn is_listed(join: &Join, previous: &Previous, cluster_view: &ClusterView) -> bool {
+    let Some((_, disk)) = previous.owner else { return false };
+    let Some(stored) = &previous.roster else { return false };
+    let Some(member) = cluster_view.roster.member(disk) else { return false };
 
-    join.replace.is_none()
-        && join.address.as_ref().is_none_or(|address| address.to_string() == theirs.address(member))
-        && (!join.site.is_given() || join.site.site() == theirs.site(disk))
-        && own.id.era.counter <= theirs.roster.id.era.counter
-        && !own.contradicts(&theirs.roster)
+    let listed_address = cluster_view.address(member);
+    let matches_options = join.replace.is_none()
+        && join.address.as_ref().is_none_or(|address| address.to_string() == listed_address)
+        && (!join.site.is_given() || join.site.site() == cluster_view.site(disk));
+
+    // A server accepts no roster of an older era than its own.
+    let own_roster = &stored.view.roster;
+    let accepts_roster = own_roster.id.era.counter <= cluster_view.roster.id.era.counter
+        && !own_roster.contradicts(&cluster_view.roster);
+
+    matches_options && accepts_roster
 }
 
 /// Restarts a member with the cluster's current servers and addresses. A member that is linked and
 /// already knows them keeps running.
-fn reconnect(home: &Home, theirs: &ClusterView) -> Outcome<Config> {
+fn reconnect(home: &Home, cluster_view: &ClusterView) -> Outcome<Config> {
     let config = config::load(&home.config_file())?;
     let stored = read_roster(&config)?;
-    let is_current = stored.merged(theirs) == stored;
-    if is_current && control::links(&config).is_ok_and(|links| is_linked(&config, &links, theirs)) {
+    // The stored roster is current if merging the cluster's view into it changes nothing.
+    let is_current = stored.merged(cluster_view) == stored;
+    if is_current
+        && control::links(&config).is_ok_and(|links| is_linked(&config, &links, cluster_view))
+    {
         return Ok(config);
     }
 
     let pause = service::halt(home)?;
-    save_merged_roster(&config, theirs)?;
+    save_merged_roster(&config, cluster_view)?;
     drop(pause);
     service::start(home)
 }
@@ -291,23 +321,26 @@ fn read_roster(config: &Config) -> Outcome<StoredRoster> {
 }
 
 /// Merges the cluster's view into the roster of a stopped server.
-fn save_merged_roster(config: &Config, theirs: &ClusterView) -> Outcome {
+fn save_merged_roster(config: &Config, cluster_view: &ClusterView) -> Outcome {
     let credentials = credentials::load(config)?;
     let data = DataDir::open(&config.data, &credentials.identity)?;
-    data.save_roster(&read_roster(config)?.merged(theirs))?;
+    data.save_roster(&read_roster(config)?.merged(cluster_view))?;
     Ok(())
 }
 
 /// Whether the server has a link to another voter, or there is no other voter.
-fn is_linked(config: &Config, links: &LinkSummary, theirs: &ClusterView) -> bool {
-    let mut others = theirs.roster.voters.iter().filter(|voter| **voter != config.name).peekable();
+fn is_linked(config: &Config, links: &LinkSummary, cluster_view: &ClusterView) -> bool {
+    let mut others =
+        cluster_view.roster.voters.iter().filter(|voter| **voter != config.name).peekable();
     others.peek().is_none() || others.any(|voter| links.linked.contains(voter))
 }
 
-fn await_link(config: &Config, theirs: &ClusterView) -> Outcome<LinkSummary> {
+/// Waits until the server is linked to another voter, and has had time to learn whether its data is
+/// an older copy. Returns the state of its links after that.
+fn await_link_to_voter(config: &Config, cluster_view: &ClusterView) -> Outcome<LinkSummary> {
     let began = Instant::now();
-    while !is_linked(config, &control::links(config)?, theirs) {
-        if began.elapsed() > LINK_LIMIT {
+    while !is_linked(config, &control::links(config)?, cluster_view) {
+        if began.elapsed() > CONNECT_LIMIT {
             return Err(format!(
                 "{} is running, but has not linked with the cluster; its log has the reason",
                 config.name
@@ -316,53 +349,38 @@ fn await_link(config: &Config, theirs: &ClusterView) -> Outcome<LinkSummary> {
         }
         std::thread::sleep(POLL_INTERVAL);
     }
-    std::thread::sleep(VERDICT_WAIT);
+    std::thread::sleep(ROLLBACK_NOTICE_WAIT);
     Ok(control::links(config)?)
 }
 
 /// Asks the operator for confirmation if the server would leave another cluster of this chat that
-/// still has a majority.
+/// still has a majority. `has_same_keys` says whether both clusters have the same certificate
+/// authority.
 fn confirm_leaving(
     config: &Config,
     previous: &Previous,
-    theirs: &ClusterView,
+    cluster_view: &ClusterView,
     has_same_keys: bool,
 ) -> Outcome {
-    let Some(((_, me), stored)) = previous.owner.zip(previous.roster.as_ref()) else {
-        return Ok(());
-    };
+    let Some((_, own_disk)) = previous.owner else { return Ok(()) };
+    let Some(stored) = &previous.roster else { return Ok(()) };
 
-    let view = &stored.view;
-    let own = &stored.view.roster;
+    let own_roster = &stored.view.roster;
     let authority = members::fingerprint(config)?;
-    let is_same_cluster =
-        has_same_keys && own.id.era == theirs.roster.id.era && !own.contradicts(&theirs.roster);
-    if own.member(me).is_none() || is_same_cluster {
+    let is_same_cluster = has_same_keys
+        && own_roster.id.era == cluster_view.roster.id.era
+        && !own_roster.contradicts(&cluster_view.roster);
+    if own_roster.member(own_disk).is_none() || is_same_cluster {
         return Ok(());
     }
 
-    let answers = |member: &Member| -> Option<ServerId> {
-        let is_running = if member.disk == me {
-            control::listen_address(config).is_ok()
-        } else {
-            reported_roster(view.address(member), authority).is_some_and(|reported| {
-                reported.id.era == own.id.era && reported.member(member.disk).is_some()
-            })
-        };
-        is_running.then_some(member.disk)
-    };
-
-    let running: Vec<ServerId> = std::thread::scope(|scope| {
-        let voters = own.members.iter().filter(|member| own.voters.contains(&member.name));
-        let calls: Vec<_> = voters.map(|member| scope.spawn(|| answers(member))).collect();
-        calls.into_iter().filter_map(|call| call.join().ok().flatten()).collect()
-    });
-    if !own.has_majority(&own.voters, |disk| running.contains(&disk)) {
+    let running = running_voters(config, &stored.view, own_disk, authority);
+    if !own_roster.has_majority(&own_roster.voters, |disk| running.contains(&disk)) {
         return Ok(());
     }
 
-    let names =
-        own.members.iter().map(|member| member.name.as_str()).collect::<Vec<_>>().join(", ");
+    let names: Vec<&str> = own_roster.members.iter().map(|member| member.name.as_str()).collect();
+    let names = names.join(", ");
     let warning = format!(
         "{} is in a cluster that still has a majority ({names}). It leaves that one for the link's, and brings its messages.",
         config.name
@@ -371,6 +389,33 @@ fn confirm_leaving(
         return Err(format!("{warning} Add --yes to go on; nothing was changed").into());
     }
     confirm(&warning)
+}
+
+/// Asks all voters in `own_view` at once, and returns the disks of those that are running and still
+/// in that cluster. `config` and `own_disk` belong to this machine's server.
+fn running_voters(
+    config: &Config,
+    own_view: &ClusterView,
+    own_disk: ServerId,
+    authority: Fingerprint,
+) -> Vec<ServerId> {
+    let roster = &own_view.roster;
+    let disk_if_running = |member: &Member| -> Option<ServerId> {
+        let is_running = if member.disk == own_disk {
+            control::listen_address(config).is_ok()
+        } else {
+            reported_roster(own_view.address(member), authority).is_some_and(|reported| {
+                reported.id.era == roster.id.era && reported.member(member.disk).is_some()
+            })
+        };
+        is_running.then_some(member.disk)
+    };
+
+    std::thread::scope(|scope| {
+        let voters = roster.members.iter().filter(|member| roster.voters.contains(&member.name));
+        let calls: Vec<_> = voters.map(|member| scope.spawn(|| disk_if_running(member))).collect();
+        calls.into_iter().filter_map(|call| call.join().ok().flatten()).collect()
+    })
 }
 
 /// Asks the server at `address` for its roster. Returns `None` if it does not answer with one.
@@ -392,6 +437,7 @@ fn is_member(home: &Home) -> bool {
 /// link is optional and the input is empty.
 fn read_link(join: &Join, is_optional: bool) -> Outcome<Option<JoinLink>> {
     let text = match join.link.as_deref() {
+        // The argument `-` stands for standard input.
         Some(link) if link != "-" => {
             print_err(
                 "warning: a join link is worth the whole cluster, and arguments are visible to \
@@ -409,8 +455,8 @@ fn read_link(join: &Join, is_optional: bool) -> Outcome<Option<JoinLink>> {
         _ => {
             let mut bytes = Vec::new();
             io::stdin().take(INPUT_BYTES).read_to_end(&mut bytes)?;
-            // The whole output of `new` may be piped in.
             let text = decode_text(bytes)?;
+            // The whole output of `new` may be piped in. Only its join link contains `/server/`.
             text.lines().find(|line| line.contains("/server/")).unwrap_or(&text).to_owned()
         }
     };

@@ -2,7 +2,14 @@
 //! up on this machine.
 //!
 //! A restart checks the server's links before and afterwards, so that an operator can restart all
-//! servers in turn without losing the majority.
+//! servers in turn without losing the majority. It first *drains* the server: the server sends its
+//! clients away, and waits until the others have stored all its data.
+//!
+//! A server at a remote site without a vote endangers no majority, and its link to the main site
+//! may be down without its knowing yet. So only the links within its own site must be up, and it
+//! waits for the main site only briefly. While it reaches no majority, it is said to be *away*.
+//!
+//! Each command takes the path of the server's `server.toml` as `file`.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -24,12 +31,13 @@ pub(super) const DRAIN_LIMIT: Duration = Duration::from_secs(1);
 /// How long a restart at a site waits for the main site.
 const MAIN_SITE_LIMIT: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How long a restart waits at its end. Each server looks for problems, and retries its listeners,
-/// once a second.
+/// How long a restart waits before its last check. A server looks for problems, and retries its
+/// listeners, only once a second.
 const SETTLE_TIME: Duration = Duration::from_millis(1500);
 const NOT_OURS: &str = "this server belongs to another user or to a unit of its own, such as chatty-server@s1; start it that way";
 
-/// Describes the server. It fails unless the server is running.
+/// Prints the server's address, cluster and versions. Fails unless the server is running, and with
+/// `must_be_ready` also unless it accepts clients.
 pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
     let config = config::load(file)?;
     let name = &config.name;
@@ -45,12 +53,14 @@ pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
         .into());
     }
 
+    // Asking the server for its address shows whether it is running.
     if let Err(error) = control::listen_address(&config) {
         let ControlError::NotRunning { .. } = error else { return Err(error.into()) };
-        let option = Home::of(file)?.map(|home| home.option()).unwrap_or_default();
-        return Err(
-            format!("{name} is not running; start it with `chatty-server start{option}`").into()
-        );
+        let dir_option = Home::of(file)?.map(|home| home.dir_option()).unwrap_or_default();
+        return Err(format!(
+            "{name} is not running; start it with `chatty-server start{dir_option}`"
+        )
+        .into());
     }
 
     if must_be_ready {
@@ -82,9 +92,12 @@ fn describe_versions(config: &config::Config) -> String {
     entries.join(", ")
 }
 
+/// Starts the server unless it is running.
 pub(crate) fn start(file: &Path) -> Outcome {
     if authority::was_removed(&config::load(file)?) {
-        return status(file, false);
+        // A removed server cannot start, and `status` explains that.
+        let must_be_ready = false;
+        return status(file, must_be_ready);
     }
 
     let home = Home::of(file)?.ok_or(NOT_OURS)?;
@@ -92,34 +105,38 @@ pub(crate) fn start(file: &Path) -> Outcome {
     Ok(print_out(format!("{} is running.", config.name))?)
 }
 
-/// Drains and starts the server, and waits until the next one can be restarted.
+/// Drains and starts the server, and waits until the next server can be restarted.
+///
+/// `limit` applies to the drain, and again to the wait afterwards. With `is_forced`, the restart
+/// goes ahead even if links are missing or the drain times out.
 pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome {
-    let config = check::check(file)?.0;
+    let (config, _) = check::check(file)?;
     let home = Home::of(file)?.ok_or(NOT_OURS)?;
     let name = &config.name;
     let members =
         roster_file::read(&config.data)?.map(|stored| Members::of(name.clone(), &stored.view));
 
-    // `site` is only set at a site without a vote. Such a server endangers no majority, and its
-    // link to the main site may be down without its knowing yet, so only links within the site
-    // count.
-    let site = members.clone().filter(|members| members.may_be_away(name));
+    // The members again, but only if this server is at a site without a vote.
+    let members_if_at_site = members.clone().filter(|members| members.may_be_away(name));
+    let is_at_site = members_if_at_site.is_some();
 
-    let (missing_before, was_away) = match relevant_links(&config, site.as_ref()) {
+    let (missing_before, was_away) = match relevant_links(&config, members_if_at_site.as_ref()) {
         Ok(links) => (links.missing, links.is_away),
         // A server from before 0.4.0 cannot report its links, so probe the voters instead.
-        Err(_) if site.is_none() && service::running(&home).is_some() => {
+        Err(_) if !is_at_site && service::running(&home).is_some() => {
             (silent_voters(&config, members.as_ref()), false)
         }
+        // The server is not running, or it is an old one at a site.
         Err(_) => (Vec::new(), false),
     };
     if !missing_before.is_empty() && !is_forced {
-        let names = list(&missing_before);
+        let names = join_names(&missing_before);
         return Err(format!("{name} has no link to {names}, so a restart is not safe; see `chatty health`, or add --force").into());
     }
 
+    // A server that is already away is unlikely to reach the main site, so it hardly waits.
     let main_site_limit = if was_away { DRAIN_LIMIT } else { limit.min(MAIN_SITE_LIMIT) };
-    let (drain_limit, on_timeout) = if site.is_some() {
+    let (drain_limit, on_timeout) = if is_at_site {
         (main_site_limit, OnTimeout::Stop)
     } else if is_forced {
         (limit, OnTimeout::Stop)
@@ -137,46 +154,62 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
     drop(pause);
     service::start(&home)?;
 
+    await_links(&config, members_if_at_site.as_ref(), &missing_before, limit, main_site_limit)?;
+    finish_restart(&config, &missing_before)
+}
+
+/// Waits until a restarted server accepts clients, and has all links except `missing_before`.
+/// If it is away, this waits for the main site only until `main_site_limit`.
+///
+/// # Errors
+/// The server runs another version than this program, or is not ready in time. It has `limit`, but
+/// at least twice `main_site_limit`.
+fn await_links(
+    config: &config::Config,
+    members_if_at_site: Option<&Members>,
+    missing_before: &[ServerName],
+    limit: Duration,
+    main_site_limit: Duration,
+) -> Outcome {
+    let name = &config.name;
     let began = Instant::now();
     loop {
-        let mut links = relevant_links(&config, site.as_ref())?;
+        let mut links = relevant_links(config, members_if_at_site)?;
         let own_version = env!("CARGO_PKG_VERSION");
         if links.versions.get(name).is_none_or(|version| version != own_version) {
             return Err(format!("{name} has restarted, but not with version {own_version}; replace the program that its service or container runs").into());
         }
 
         links.missing.retain(|missing| !missing_before.contains(missing));
-        if links.missing.is_empty()
-            && links.is_ready
-            && (!links.is_away || began.elapsed() > main_site_limit)
-        {
+        let awaits_main_site = links.is_away && began.elapsed() <= main_site_limit;
+        if links.missing.is_empty() && links.is_ready && !awaits_main_site {
             if links.is_away {
                 print_err(format!("{name} has no link to the main site, and goes on without it."));
             }
-
-            return finish_restart(&config, &missing_before);
+            return Ok(());
         }
 
         if began.elapsed() > limit.max(main_site_limit * 2) {
-            let awaited = if links.missing.is_empty() {
+            let problem = if links.missing.is_empty() {
                 "is still catching up".to_owned()
             } else {
-                format!("has no link to {}", list(&links.missing))
+                format!("has no link to {}", join_names(&links.missing))
             };
-            return Err(format!("{name} is running, but {awaited}; restart no other server until `chatty health` passes").into());
+            return Err(format!("{name} is running, but {problem}; restart no other server until `chatty health` passes").into());
         }
         std::thread::sleep(POLL_INTERVAL);
     }
 }
 
-/// Asks the running server for its links. With a `site`, missing links to other sites are left out.
+/// Asks the running server for its links. If it is at a site without a vote, servers at other sites
+/// are not reported as missing.
 fn relevant_links(
     config: &config::Config,
-    site: Option<&Members>,
+    members_if_at_site: Option<&Members>,
 ) -> Result<LinkSummary, ControlError> {
     let mut links = control::links(config)?;
-    if let Some(site) = site {
-        links.missing.retain(|missing| !site.is_remote(missing));
+    if let Some(members) = members_if_at_site {
+        links.missing.retain(|missing| !members.is_remote(missing));
     }
     Ok(links)
 }
@@ -206,13 +239,14 @@ fn finish_restart(config: &config::Config, missing_before: &[ServerName]) -> Out
     } else {
         format!(
             "It had no link to {}, so check `chatty health` before you go on.",
-            list(missing_before)
+            join_names(missing_before)
         )
     };
     Ok(print_out(format!("{name} has restarted. {advice}"))?)
 }
 
-/// The other voters that do not answer at their addresses.
+/// The other voters that do not answer at their addresses. `members` is `None` in a cluster with a
+/// fixed list, where all other servers are probed.
 fn silent_voters(config: &config::Config, members: Option<&Members>) -> Vec<ServerName> {
     let voters = config.servers.iter().filter(|server| {
         server.name != config.name && members.is_none_or(|members| members.counts(&server.name))
@@ -223,10 +257,11 @@ fn silent_voters(config: &config::Config, members: Option<&Members>) -> Vec<Serv
     silent.map(|server| server.name.clone()).collect()
 }
 
-fn list(names: &[ServerName]) -> String {
+fn join_names(names: &[ServerName]) -> String {
     names.iter().map(ServerName::as_str).collect::<Vec<_>>().join(", ")
 }
 
+/// Stops the server. It is not an error if the server is not running.
 pub(crate) fn stop(file: &Path) -> Outcome {
     if Home::of(file)?.is_some_and(|home| home.is_service) {
         service::stop()?;

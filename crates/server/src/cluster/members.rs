@@ -37,14 +37,18 @@ pub(crate) fn url(config: &Config) -> Outcome<String> {
     })
 }
 
-/// Says what browsers need in order to fail over to a new server.
+/// Tells the operator what is left to do so that browsers can reach a new server, and can fail over
+/// to it. That depends on where the server is, and on how its web app gets a certificate.
 pub(super) fn print_web_advice(config: &Config) -> Outcome {
     let name = &config.name;
     let Address { host, .. } = config.address().parse()?;
     let view = roster_file::read(&config.data)?.map(|stored| stored.view);
-    let public = view.as_ref().and_then(|view| view.roster.public_name.clone());
-    if let Some(site) = view.and_then(|view| view.site_name(view.roster.named(name)?.disk)) {
-        let origin = match config.web.listen.first().filter(|_| config.web.https.is_some()) {
+    let public_name = view.as_ref().and_then(|view| view.roster.public_name.clone());
+    let site = view.and_then(|view| view.site_name(view.roster.named(name)?.disk));
+
+    if let Some(site) = site {
+        let https_listener = config.web.listen.first().filter(|_| config.web.https.is_some());
+        let origin = match https_listener {
             Some(listener) if listener.port() != super::install::HTTPS_PORT => {
                 format!("https://{host}:{}", listener.port())
             }
@@ -54,16 +58,18 @@ pub(super) fn print_web_advice(config: &Config) -> Outcome {
             "Users at {site} open the web app at {origin}. Their terminals use {}",
             url(config)?
         ));
-    } else if let Some(public) = &public {
+    } else if let Some(public_name) = &public_name {
         print_err(format!(
-            "Add this machine's address to the DNS name {public}, if it is not there yet."
+            "Add this machine's address to the DNS name {public_name}, if it is not there yet."
         ));
     }
 
-    // Whether the root certificate that devices have installed is also valid for this host.
-    let is_covered = !is_public_host(&host)
+    // With `Https::Private`, devices install the cluster's own root certificate, which is valid
+    // only for certain names. It covers private hosts, the first server, and subdomains of the
+    // public name.
+    let root_covers_host = !is_public_host(&host)
         || config.servers.len() == 1
-        || public.as_ref().is_some_and(|public| host.ends_with(&format!(".{public}")));
+        || public_name.as_ref().is_some_and(|domain| host.ends_with(&format!(".{domain}")));
 
     match &config.web.https {
         Some(Https::Acme(_)) if !is_public_host(&host) => print_err(format!(
@@ -73,7 +79,7 @@ pub(super) fn print_web_advice(config: &Config) -> Outcome {
         Some(Https::Acme(_)) => print_err(format!(
             "Browsers fail over to {host}, so its TCP port 443 must lead to this machine."
         )),
-        Some(Https::Private) if !is_covered => print_err(format!(
+        Some(Https::Private) if !root_covers_host => print_err(format!(
             "Devices must install the root certificate again to fail over to {host}."
         )),
         None if !config.web.trusted_proxies.is_empty() => {
@@ -89,6 +95,8 @@ pub(super) fn print_web_advice(config: &Config) -> Outcome {
     Ok(())
 }
 
+/// Has the running server execute a command, and prints its progress. Returns the server's final
+/// reply, which is a text for the operator.
 fn execute(config: &Config, command: RosterCommand) -> Result<String, ControlError> {
     control::roster(config, command, |line| print_err(line))
 }
@@ -107,38 +115,42 @@ pub(crate) fn invite(config: &Config, revoke: bool) -> Outcome {
 
 /// Removes a server with the help of one of the `running` ones on this machine.
 pub(crate) fn remove(running: &[Config], name: &ServerName) -> Outcome {
-    let leaver = running.iter().find(|config| config.name == *name);
-    let executor = running.iter().find(|config| config.name != *name).or(leaver);
+    // The configuration of the server to remove, if it runs on this machine.
+    let local_target = running.iter().find(|config| config.name == *name);
+    // The server executes its own removal only if no other one runs here.
+    let executor = running.iter().find(|config| config.name != *name).or(local_target);
     let executor = executor.ok_or("no server is running here")?;
 
     // If the server runs on another machine, note where it answers, to see later whether it stops.
-    let remote = match leaver {
+    let remote_address = match local_target {
         Some(_) => None,
         None => answering_address(executor, name),
     };
+    // A server that has not joined since the cluster's keys were replaced has only the old keys, so
+    // it does not matter whether it deletes them.
     let has_old_keys = FormerServers::read(&executor.data).with_old_keys.contains_key(name);
 
-    let done = match execute(executor, RosterCommand::Remove { name: name.clone() }) {
+    let reply = match execute(executor, RosterCommand::Remove { name: name.clone() }) {
         // A server that removes itself may exit before it replies.
         Err(_) if executor.name == *name && has_left(executor) => {
             format!("{name} has been removed.")
         }
-        done => done?,
+        result => result?,
     };
 
-    if let Some(leaver) = leaver {
-        service::await_exit(&leaver.data);
-        print_err(match authority::was_removed(leaver) {
+    if let Some(target) = local_target {
+        service::await_exit(&target.data);
+        print_err(match authority::was_removed(target) {
             true => format!(
                 "{name} has stopped and deleted its keys. Its messages are still in {}.",
-                leaver.data.display()
+                target.data.display()
             ),
             false => format!("{name} stops once a majority of the others have confirmed this."),
         });
     } else if !has_old_keys {
-        print_err(describe_departure(name, remote));
+        print_err(describe_departure(name, remote_address));
     }
-    Ok(print_out(done)?)
+    Ok(print_out(reply)?)
 }
 
 /// The address that `config` lists for the server `name`, if a server answers there.
@@ -147,8 +159,8 @@ fn answering_address(config: &Config, name: &ServerName) -> Option<Address> {
     server.addr.parse::<Address>().ok().filter(Address::answers)
 }
 
-/// Says what became of a removed server's keys. If the server answered at `address` before its
-/// removal, this first waits for it to stop.
+/// Returns a text that says what became of a removed server's keys. `address` is where the server
+/// answered before its removal, if it did. In that case, this first waits for it to stop.
 fn describe_departure(name: &ServerName, address: Option<Address>) -> String {
     let began = Instant::now();
     while let Some(address) = &address
@@ -174,15 +186,16 @@ pub(super) fn has_left(config: &Config) -> bool {
     stored.view.roster.named(&config.name).is_none()
 }
 
-/// Corrects a server's address on all `running` servers of this machine.
+/// Tells all `running` servers of this machine the new address of the server `name`, and prints the
+/// last one's reply.
 pub(crate) fn set_address(running: &[Config], name: &ServerName, address: &Address) -> Outcome {
     check_address_is_unused(running, name, address)?;
 
-    let mut done = String::new();
+    let mut reply = String::new();
     for config in running {
         let command =
             RosterCommand::SetAddress { name: name.clone(), address: address.to_string() };
-        done = execute(config, command)?;
+        reply = execute(config, command)?;
         let listen = config::load(&config.file)?.listen;
         if config.name == *name && listen.port() != address.port {
             print_err(format!(
@@ -192,21 +205,19 @@ pub(crate) fn set_address(running: &[Config], name: &ServerName, address: &Addre
             ));
         }
     }
-    Ok(print_out(done)?)
+    Ok(print_out(reply)?)
 }
 
 /// Fails if a server other than `name` has an address that resolves to the same as `address`.
 fn check_address_is_unused(running: &[Config], name: &ServerName, address: &Address) -> Outcome {
-    let found = address.resolve()?;
-    let is_same = |other: Address| {
-        other
-            .resolve()
-            .is_ok_and(|addresses| addresses.iter().any(|address| found.contains(address)))
+    let wanted = address.resolve()?;
+    let overlaps = |other: Address| {
+        other.resolve().is_ok_and(|taken| taken.iter().any(|socket| wanted.contains(socket)))
     };
 
     let mut others =
         running.iter().flat_map(|config| &config.servers).filter(|server| server.name != *name);
-    if let Some(server) = others.find(|server| server.addr.parse().is_ok_and(is_same)) {
+    if let Some(server) = others.find(|server| server.addr.parse().is_ok_and(overlaps)) {
         let other = &server.name;
         return Err(format!(
             "{address} is the address of {other}; if {other} has moved, set its address first"
@@ -216,7 +227,8 @@ fn check_address_is_unused(running: &[Config], name: &ServerName, address: &Addr
     Ok(())
 }
 
-/// Sets the address at which clients reach a server.
+/// Sets the address at which clients reach the server `name`. `config` belongs to the running
+/// server that executes this, whose reply is returned.
 pub(crate) fn set_client_address(
     config: &Config,
     name: ServerName,
@@ -225,7 +237,7 @@ pub(crate) fn set_client_address(
     Ok(execute(config, RosterCommand::SetClientAddress { name, address })?)
 }
 
-/// Moves a server to a site.
+/// Moves the server `name` to a site. With `is_voter`, it may vote although it is there.
 pub(crate) fn set_site(
     config: &Config,
     name: ServerName,

@@ -1,4 +1,9 @@
 //! `chatty-server new`: creates a cluster of one server on this machine, and starts it.
+//!
+//! The command then prints what the operator needs next: the cluster's URL, a link that makes its
+//! first user the owner, and a join link for two more servers. Repeating the command starts the
+//! same server and prints the links again. `serve` and `recover` also use this file to create a
+//! cluster and to print its links.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -25,9 +30,9 @@ use super::install::{HTTPS_PORT, install};
 use super::options::ClusterOptions;
 use super::{Address, Outcome, members, server_name, service};
 
-/// How many servers the first join link admits, which makes three.
+/// How many servers the first join link admits. With this server, the cluster then has three.
 const FIRST_LINK_PLACES: u8 = 2;
-/// How long to wait for the server to create its root certificate.
+/// How long to wait for the server to create the web app's root certificate.
 const ROOT_WAIT: Duration = Duration::from_secs(5);
 
 /// The arguments of `new`.
@@ -55,7 +60,7 @@ pub(crate) struct New {
 pub(crate) fn run(new: &New) -> Outcome {
     let home = Home::choose(new.dir.as_deref())?;
     if files::exists(&home.config_file())? {
-        check_same(new, &config::load(&home.config_file())?)?;
+        check_is_same_server(new, &config::load(&home.config_file())?)?;
     } else if data_dir::database(&home.data()).exists() {
         let data = home.data();
         return Err(
@@ -77,27 +82,29 @@ pub(crate) fn run(new: &New) -> Outcome {
 }
 
 /// Checks that the server in the folder is the one that these arguments would create.
-fn check_same(new: &New, config: &Config) -> Outcome {
+fn check_is_same_server(new: &New, config: &Config) -> Outcome {
     let stored = roster_file::read(&config.data)?;
     let is_same = stored.is_some_and(|stored| stored.view.roster.public_name == new.options.public)
         && config.address() == new.address.to_string()
+        // A server that was removed has deleted the authority's key.
         && chatty_services::identity::authority::key_file(&config.data).exists();
     if is_same {
         print_err("This machine already has that server, so its settings are unchanged.");
         return Ok(());
     }
 
+    let folder = config.file.with_file_name("");
     Err(format!(
         "{} already belongs to the server {} at {}. Choose another --dir, or delete that folder and \
          all its messages",
-        config.file.with_file_name("").display(),
+        folder.display(),
         config.name,
         config.address()
     )
     .into())
 }
 
-/// Makes new keys, and makes the folder the only server of a cluster with them.
+/// Founds a cluster: generates its keys, and sets the folder up as its only server.
 pub(super) fn found(
     home: &Home,
     cluster: ClusterId,
@@ -107,11 +114,14 @@ pub(super) fn found(
     settings: Settings,
 ) -> Outcome {
     let authority = Authority::generate(cluster)?;
+    // A roster identifies a server by the ID of its data folder, its "disk".
     let disk = ServerId::new(random::uuid_v4()?);
     let identity = Identity { cluster, slot: name.clone(), generation: 0, server: disk };
     let credentials = authority.issue_server(&identity, NO_EXPIRY)?;
     let first_address = address.to_string();
     let me = Member { name: name.clone(), generation: 0, disk, stage: Stage::Full, first_address };
+
+    // A grant is what a joining server gets from its cluster. The first server makes its own.
     let grant = Grant {
         former_addresses: Default::default(),
         lineage: Default::default(),
@@ -123,11 +133,13 @@ pub(super) fn found(
         settings,
         proxies: Vec::new(),
     };
-    install(home, &grant, &credentials.key_pem, None)
+    let old_config = None;
+    install(home, &grant, &credentials.key_pem, old_config)
 }
 
-/// The fingerprint of the private root, which a server that has just started is still writing.
-fn root_fingerprint(config: &Config) -> Option<String> {
+/// The fingerprint of the root certificate that the cluster issues for its web app. A server that
+/// has just started may still be writing it, so this waits for up to [`ROOT_WAIT`].
+fn await_root_fingerprint(config: &Config) -> Option<String> {
     let began = Instant::now();
     loop {
         let fingerprint = web::root_fingerprint(config);
@@ -138,7 +150,8 @@ fn root_fingerprint(config: &Config) -> Option<String> {
     }
 }
 
-/// What people need in order to connect, with the owner's link unless there is an owner.
+/// Returns the text that tells people how to connect. If the chat has no owner yet, it includes a
+/// link for becoming the owner. Advice on setting up the web app is printed on the way.
 pub(super) fn user_links(config: &Config) -> Outcome<String> {
     let mut text =
         format!("\nThe cluster's URL, for terminal clients:\n  {}\n", members::url(config)?);
@@ -146,14 +159,16 @@ pub(super) fn user_links(config: &Config) -> Outcome<String> {
 
     let web = &config.web;
     if let Some(address) = web.address.as_ref().filter(|_| web.https == Some(Https::Private)) {
-        let plain = address.replacen("https://", "", 1);
-        let port = web.listen.first().map(SocketAddr::port).filter(|port| *port == HTTPS_PORT);
-        let port = port.map(|port| format!(":{port}")).unwrap_or_default();
+        // A device does not trust the certificate yet, so it opens this page with plain HTTP, on
+        // the HTTPS port. The address omits port 443, which an `http://` URL has to name.
+        let host = address.replacen("https://", "", 1);
+        let is_default_port = web.listen.first().map(SocketAddr::port) == Some(HTTPS_PORT);
+        let port_suffix = if is_default_port { format!(":{HTTPS_PORT}") } else { String::new() };
         text += &format!(
             "\nEach phone and browser must trust this cluster once. Open this page and follow it:\n  \
-             http://{plain}{port}/certificate\n"
+             http://{host}{port_suffix}/certificate\n"
         );
-        if let Some(fingerprint) = root_fingerprint(config) {
+        if let Some(fingerprint) = await_root_fingerprint(config) {
             text += &format!("Give users this fingerprint to compare:\n  {fingerprint}\n");
         }
     }
@@ -161,7 +176,7 @@ pub(super) fn user_links(config: &Config) -> Outcome<String> {
     match control::has_owner(config) {
         Ok(true) => {}
         Ok(false) => text += &owner_instructions(config)?,
-        // The running server is of an earlier version.
+        // A server from before 0.5.0 refuses this question.
         Err(control::ControlError::Refused(_)) => {
             let file = chatty_services::init::quoted(&config.file);
             text += &format!(
@@ -173,9 +188,13 @@ pub(super) fn user_links(config: &Config) -> Outcome<String> {
     Ok(text)
 }
 
+/// Asks the server for a link that makes its first user the owner, and returns the text that
+/// presents it.
 fn owner_instructions(config: &Config) -> Outcome<String> {
     let mut text =
         "\nWhoever opens this link first owns the chat. It works once, for a day:\n".to_owned();
+    // The link for terminals is the server's reply. The one for browsers arrives as a progress
+    // note.
     let for_terminals = control::first_owner_link(config, |note| {
         if let Some(for_browsers) = note.strip_prefix(control::BROWSER_LINK_NOTE) {
             text += &format!("  {for_browsers}\n");
@@ -192,7 +211,7 @@ pub(super) fn print_links(home: &Home, config: &Config) -> Outcome {
         "\nOn two more machines, run `chatty-server join` within an hour and paste this secret link:\n  \
          {}\nFor another link, run `chatty-server invite{}` here.",
         control::roster(config, invite, |_| {})?,
-        home.option()
+        home.dir_option()
     );
     Ok(print_out(text)?)
 }

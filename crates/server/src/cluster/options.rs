@@ -3,6 +3,11 @@
 //! [`ClusterOptions`] belong to `new`, `serve` and `recover --from`. [`ProxyOptions`] describe a
 //! reverse proxy in front of the web app. [`SiteOptions`] place a server at a site, which is a
 //! location that a slow or metered link separates from the other servers.
+//!
+//! The web app is served in one of three ways: behind a reverse proxy, with HTTPS by the server
+//! itself, or with plain HTTP on loopback. The options become [`Settings`], which hold parts of
+//! `server.toml`: `top` has keys outside any section, `web` has the keys of `[web]` that all
+//! servers share, and `own_web` has those of this machine alone.
 
 use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::path::PathBuf;
@@ -39,7 +44,7 @@ pub(crate) struct ClusterOptions {
     #[arg(long, value_name = "FILE", requires = "acme_directory")]
     pub(crate) acme_authority: Option<PathBuf>,
     /// A contact address for the ACME authority.
-    #[arg(long, value_name = "ADDRESS", requires = "acme", value_parser = email)]
+    #[arg(long, value_name = "ADDRESS", requires = "acme", value_parser = parse_email)]
     pub(crate) acme_email: Option<String>,
     /// The web app's TCP port on all servers [default: 443, or 8443 if that is not available].
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
@@ -55,7 +60,7 @@ pub(crate) struct ClusterOptions {
 pub(crate) struct ProxyOptions {
     /// Serve the web app to a reverse proxy at these addresses or networks, such as 127.0.0.1. The proxy provides HTTPS,
     /// and forwards to the TCP port with the number of the server's UDP port.
-    #[arg(long, value_name = "ADDRESSES", value_delimiter = ',', value_parser = proxy)]
+    #[arg(long, value_name = "ADDRESSES", value_delimiter = ',', value_parser = parse_proxy)]
     proxy: Vec<String>,
     /// The address at which browsers open that proxy [default: `https://` and the public name, or else this server's].
     #[arg(long, value_name = "URL", requires = "proxy", value_parser = parse_origin)]
@@ -66,16 +71,19 @@ pub(crate) struct ProxyOptions {
     direct_address: Option<String>,
 }
 
+/// Parses the value of a yes-or-no option.
 pub(crate) fn switch(text: &str) -> Result<bool, &'static str> {
     parse_switch(text).ok_or("use yes or no")
 }
 
-fn email(text: &str) -> Result<String, &'static str> {
+fn parse_email(text: &str) -> Result<String, &'static str> {
     if text.contains('@') { Ok(text.to_owned()) } else { Err("use an email address") }
 }
 
-fn proxy(text: &str) -> Result<String, String> {
+/// Checks that the text is a proxy's address or network, and returns it trimmed.
+fn parse_proxy(text: &str) -> Result<String, String> {
     let text = text.trim();
+    // Adding the text to an empty list validates it as the configuration would.
     Proxies::default().add(text)?;
     Ok(text.to_owned())
 }
@@ -86,19 +94,23 @@ impl ProxyOptions {
         Self { proxy, web_address: None, direct_address: None }
     }
 
-    /// The settings for a server behind the proxy, if there is one.
+    /// The settings for the server at `address` behind the proxy, or `None` if there is no proxy.
     pub(super) fn settings(
         &self,
         address: &Address,
         web_port: Option<u16>,
         has_public_name: bool,
     ) -> Option<Settings> {
+        let first_proxy = self.proxy.first()?;
+
         // If all proxies are on this machine, the web app only listens on loopback.
-        let loopback = |text: &String| text.parse().ok().filter(IpAddr::is_loopback);
-        let local = loopback(self.proxy.first()?)
-            .filter(|_| self.proxy.iter().all(|address| loopback(address).is_some()));
-        let listen =
-            SocketAddr::new(local.unwrap_or_else(any_ip), web_port.unwrap_or(address.port));
+        let as_loopback = |text: &String| text.parse::<IpAddr>().ok().filter(IpAddr::is_loopback);
+        let are_all_local = self.proxy.iter().all(|proxy| as_loopback(proxy).is_some());
+        let ip = match as_loopback(first_proxy) {
+            Some(loopback) if are_all_local => loopback,
+            _ => any_ip(),
+        };
+        let listen = SocketAddr::new(ip, web_port.unwrap_or(address.port));
 
         let mut own_web = toml::Table::new();
         own_web.insert("listen".into(), vec![listen.to_string()].into());
@@ -116,20 +128,21 @@ impl ProxyOptions {
 }
 
 impl ClusterOptions {
-    /// The options that say how the web app is reached on this machine, if any is given.
+    /// Only the options that say how the web app is reached on this machine, which are all but
+    /// `--public` and `--guests`. Returns `None` if none of them is given.
     pub(super) fn hosting(&self) -> Option<Self> {
         let hosting = Self { public: None, guests: None, ..self.clone() };
         if hosting == Self::default() { None } else { Some(hosting) }
     }
 
-    /// Applies `--guests`.
+    /// Applies `--guests`, if it is given, to the whole cluster and to the web app's listener.
     pub(super) fn set_guests(&self, settings: &mut Settings) {
         let Some(guests) = &self.guests else { return };
         settings.top.insert("guests".into(), guests.clone().into());
         settings.web.remove("guests");
 
-        // A public listener refuses guests anyway, and its own "no" would override the cluster
-        // setting.
+        // A listener that other machines reach refuses guests by default, so it needs no "no" of
+        // its own. That would even stay in force if the cluster's setting later became "yes".
         let is_public =
             settings.web_port.is_some() || settings.own_web.contains_key("trusted_proxies");
         if guests == "yes" || !is_public {
@@ -142,13 +155,15 @@ impl ClusterOptions {
         let behind_proxy = self.proxy.settings(address, self.web_port, self.public.is_some());
         let mut settings = match behind_proxy {
             Some(settings) => settings,
-            None => self.without_proxy(address)?,
+            None => self.settings_without_proxy(address)?,
         };
         self.set_guests(&mut settings);
         Ok(settings)
     }
 
-    fn without_proxy(&self, address: &Address) -> Outcome<Settings> {
+    /// The settings for a server that browsers reach directly.
+    fn settings_without_proxy(&self, address: &Address) -> Outcome<Settings> {
+        // ACME needs port 443, so any other web port is taken to be forwarded from there.
         let mut settings = Settings { is_forwarded: self.acme, ..Settings::default() };
 
         let ip = address.listen().ip();
@@ -203,15 +218,20 @@ pub(crate) struct SiteOptions {
 }
 
 impl SiteOptions {
+    /// Whether `--site` is given. It may name the main site.
     pub(super) const fn is_given(&self) -> bool {
         self.site.is_some()
     }
 
+    /// The site that the options name. Returns `None` for the main site, and if `--site` is not
+    /// given.
     pub(super) fn site(&self) -> Option<Site> {
         site_of(self.site.clone()?, self.voter)
     }
 }
 
+/// Parses a site's name on the command line. It follows the rules for a server's name, and has the
+/// same type.
 pub(crate) fn site_name(text: &str) -> Result<ServerName, &'static str> {
     ServerName::new(text).map_err(|_| "a site's name has 1 to 32 of a-z, 0-9 and '-', as in ship")
 }

@@ -2,7 +2,12 @@
 //!
 //! If `serve` exited, its container would end, and the command with it. So `serve` stays and waits
 //! while the command holds a [`Pause`]. The two processes coordinate through lock files in the
-//! server's folder.
+//! server's folder:
+//!
+//! 1. `serve` calls [`claim`], by which commands know that it runs this folder.
+//! 2. A command calls [`Pause::begin`], which creates a locked pause file and stops the server.
+//! 3. `serve` sees that file ([`is_requested`]), executes itself again, and blocks in [`wait`].
+//! 4. The command drops its [`Pause`]. `serve` then deletes the file, and starts the server.
 
 use std::fs::{self, File};
 use std::io;
@@ -18,13 +23,15 @@ use super::Address;
 use super::Outcome;
 use super::home::Home;
 
-/// Locked for as long as `serve` runs. It contains the address that `serve` was given.
+/// The file that `serve` keeps locked while it runs. It contains the address that `serve` was
+/// given.
 const SERVE_FILE: &str = "serve.lock";
-/// Exists if `serve` has to start over. The command keeps it locked until `serve` may do so.
+/// The file that exists while a pause is requested. The command keeps it locked until `serve` may
+/// go on.
 const PAUSE_FILE: &str = "pause.lock";
-/// How long `serve` has to notice a pause while it sets the folder up.
+/// How long a command waits for `serve` to notice the pause, if `serve` is setting the folder up.
 const NOTICE_LIMIT: Duration = Duration::from_secs(20);
-/// How long `serve` tries to lock [`SERVE_FILE`].
+/// How long `serve` tries to lock [`SERVE_FILE`]. [`is_served`] also locks it, but only briefly.
 const CLAIM_LIMIT: Duration = Duration::from_millis(200);
 
 /// Whether `serve` runs the server in this folder.
@@ -40,7 +47,8 @@ pub(super) fn served_address(home: &Home) -> Option<Address> {
     fs::read_to_string(home.dir.join(SERVE_FILE)).ok()?.parse().ok()
 }
 
-/// Marks the folder as served until this process ends, even if it executes itself again.
+/// Marks the folder as run by `serve` until this process ends, even if the process executes itself
+/// again. If another process already holds that mark, this leaves it alone and still succeeds.
 pub(super) fn claim(home: &Home, address: &Address) -> Outcome {
     files::create_folder(&home.dir, Readable::ByOwner)?;
     let file = as_owner_of(&home.dir, || {
@@ -56,7 +64,7 @@ pub(super) fn claim(home: &Home, address: &Address) -> Outcome {
 
     if lock_within(&file, CLAIM_LIMIT) {
         file.set_len(0)?;
-        // A server with a full disk must still start.
+        // Ignore a failure, because a server with a full disk must still start.
         _ = write!(&file, "{address}");
 
         // Clear close-on-exec and never close the file, so that the lock lasts across `exec`.
@@ -66,21 +74,23 @@ pub(super) fn claim(home: &Home, address: &Address) -> Outcome {
     Ok(())
 }
 
-/// Whether a command wants `serve` to start over.
+/// Whether a command has requested a pause that `serve` has not finished waiting for.
 pub(super) fn is_requested(home: &Home) -> bool {
     home.dir.join(PAUSE_FILE).exists()
 }
 
-/// Waits until no command pauses the server.
+/// Waits until no command pauses the server, and then deletes the request.
 pub(super) fn wait(home: &Home) -> Outcome {
     let path = home.dir.join(PAUSE_FILE);
     let Ok(file) = File::open(&path) else { return Ok(()) };
+    // This blocks until the command has dropped its `Pause`, or has exited.
     file.lock_shared().map_err(FileError::new(&path, "deleting"))?;
     files::remove(&path).map_err(FileError::new(&path, "deleting"))?;
     Ok(())
 }
 
-/// Keeps `serve` from starting the server until this value is dropped.
+/// Keeps `serve` from starting the server until this value is dropped. It holds the locked
+/// [`PAUSE_FILE`], or `None` if `serve` doesn't run the folder.
 #[must_use]
 pub(super) struct Pause(#[expect(dead_code, reason = "it holds the lock")] Option<File>);
 
@@ -94,20 +104,26 @@ impl Pause {
         }
 
         let path = home.dir.join(PAUSE_FILE);
-        let create = || -> io::Result<File> {
+        let create_locked = || -> io::Result<File> {
             // The file is locked before it gets its name, so `serve` never finds it unlocked.
-            let new = tempfile::NamedTempFile::new_in(&home.dir)?;
-            new.as_file().lock()?;
-            Ok(new.persist(&path)?)
+            let temporary = tempfile::NamedTempFile::new_in(&home.dir)?;
+            temporary.as_file().lock()?;
+            Ok(temporary.persist(&path)?)
         };
-        let file = as_owner_of(&home.dir, create).map_err(FileError::new(&path, "writing"))?;
-        stop().inspect_err(|_| drop(fs::remove_file(&path)))?;
+        let file =
+            as_owner_of(&home.dir, create_locked).map_err(FileError::new(&path, "writing"))?;
+        if let Err(error) = stop() {
+            // The server has not stopped, so withdraw the request.
+            _ = fs::remove_file(&path);
+            return Err(error);
+        }
 
         // `serve` locks the folder while setting it up, and releases it once it notices the pause.
-        match lock_within(&File::open(&home.dir)?, NOTICE_LIMIT) {
-            true => Ok(Self(Some(file))),
-            false => Err("this server is joining its cluster; try again in a moment".into()),
+        // So getting that lock for a moment shows that `serve` is no longer writing there.
+        if !lock_within(&File::open(&home.dir)?, NOTICE_LIMIT) {
+            return Err("this server is joining its cluster; try again in a moment".into());
         }
+        Ok(Self(Some(file)))
     }
 }
 
