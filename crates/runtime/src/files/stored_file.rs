@@ -1,10 +1,16 @@
-//! One attachment on this disk: which parts it has, and verified reads and writes of them.
+//! One message's attached file on this disk: which parts it has, and verified reads and writes of
+//! them. Uploads, downloads and the fetcher, which copies files from other servers, all share one
+//! [`StoredFile`] for each message.
 //!
-//! A *part* is a piece of the content, the thumbnail, or the list of the pieces' hashes. A file is
-//! *whole* once all its parts are synced.
+//! A *part* is a piece of the content, the thumbnail, or the list of the pieces' hashes. The
+//! message's [`Attachment`] has the hash that verifies the list. The list must be written first,
+//! and the other parts may follow in any order. A file is *whole* once all its parts are synced.
 //!
-//! The methods block on the disk. Hashing and copying happen outside the file's lock, so that
-//! several transfers of one file proceed in parallel.
+//! A part that turns out to be damaged becomes *missing*, like one that never arrived. The replica
+//! is told that the file is not whole, and so the fetcher gets the part again.
+//!
+//! The methods block on the disk. Parts are read, hashed and written outside the file's lock, so
+//! that several transfers of one file proceed in parallel.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -19,7 +25,8 @@ use tokio::sync::watch;
 
 use super::folder::{Completeness, FileFolder, read_part, write_part};
 
-/// A file is synced after this many bytes, so that the database's next sync never waits for much.
+/// A file is synced whenever this many bytes have been written to it. The database shares the disk,
+/// and its syncs must not wait behind much unsynced data.
 const SYNC_BYTES: usize = 1 << 20;
 
 /// Why a part was not stored.
@@ -40,7 +47,7 @@ pub(super) enum WriteError {
 /// What all stored files share.
 pub(super) struct FileContext {
     pub(super) folder: FileFolder,
-    /// Reports whether a file is whole. Calls for one file are in order.
+    /// Tells the replica whether a message's file is whole. Calls for one file are in order.
     pub(super) report: Box<dyn Fn(Identity, bool) + Send + Sync>,
 }
 
@@ -49,21 +56,35 @@ pub(super) struct StoredFile {
     pub(super) message: Identity,
     context: Arc<FileContext>,
     state: Mutex<State>,
-    /// Changed only while `state` is locked, but readable without waiting for the disk.
+    /// The parts that are not on disk. The set changes only while `state` is locked, but can be
+    /// read without that lock, which may be held during disk I/O.
     missing: watch::Sender<BTreeSet<Part>>,
-    /// The missing parts that readers wait for.
+    /// The parts that users have waited for. They stay in the set after they have arrived.
     urgent: Mutex<BTreeSet<Part>>,
 }
 
+/// What is known about a [`StoredFile`] on the disk.
 #[derive(Default)]
 struct State {
-    /// What the message says, once the disk has been examined.
+    /// The message's description of the file. `None` until the disk has been examined.
     attachment: Option<Arc<Attachment>>,
+    /// The open file. `None` if there is none on the disk.
     file: Option<Arc<File>>,
+    /// The verified list of the pieces' hashes. `None` until it has been read or written.
     hashes: Option<Arc<PieceHashes>>,
+    /// Whether the file is marked as whole in the folder.
     is_whole: bool,
+    /// Whether the file was deleted permanently, so that no more parts may be written.
     is_deleted: bool,
+    /// The bytes written since [`SYNC_BYTES`] was last reached.
     unsynced_bytes: usize,
+}
+
+/// The open file to which a missing part is written.
+struct WriteTarget {
+    file: Arc<File>,
+    /// Whether the file was created for this part, and so has no other parts.
+    is_new: bool,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -71,12 +92,14 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl StoredFile {
+    /// Creates the value without reading the disk. Call [`Self::load`] before reading or writing.
     pub(super) fn new(message: Identity, context: Arc<FileContext>) -> Self {
         let missing = watch::Sender::default();
         Self { message, context, state: Mutex::default(), missing, urgent: Mutex::default() }
     }
 
-    /// Watches the parts that are not on disk. Borrow the value only briefly.
+    /// Watches the set of parts that are not on disk. Borrow the set only briefly, because a borrow
+    /// blocks writes.
     pub(super) fn missing(&self) -> watch::Receiver<BTreeSet<Part>> {
         self.missing.subscribe()
     }
@@ -86,12 +109,13 @@ impl StoredFile {
         lock(&self.urgent).insert(part);
     }
 
-    /// Whether a user has asked for a piece that was missing.
+    /// Whether a user has asked for a missing piece of the content, rather than only the thumbnail.
     pub(super) fn has_reader(&self) -> bool {
         lock(&self.urgent).iter().any(|part| matches!(part, Part::Piece(_)))
     }
 
-    /// The eligible missing part to fetch next: the hashes, then urgent parts, then the others.
+    /// Returns the next missing part to fetch, among those that `is_eligible` accepts. The list of
+    /// hashes comes first, then the urgent parts, then the others.
     pub(super) fn next_to_fetch(&self, is_eligible: impl Fn(&Part) -> bool) -> Option<Part> {
         let urgent = lock(&self.urgent);
         let missing = self.missing.borrow();
@@ -100,8 +124,8 @@ impl StoredFile {
         by_priority.copied().find(is_eligible)
     }
 
-    /// Examines the disk, unless that has been done. A whole file's pieces are checked only when
-    /// they are read.
+    /// Finds out which parts are on disk, unless that was already done for this attachment. A whole
+    /// file's pieces are checked only when they are read.
     pub(super) fn load(&self, attachment: &Arc<Attachment>) -> io::Result<()> {
         let mut state = lock(&self.state);
         if state.attachment.as_ref() == Some(attachment) {
@@ -110,8 +134,9 @@ impl StoredFile {
         self.examine(&mut state, attachment)
     }
 
-    /// Reads a range of a whole file's parts from the disk, and returns whether they are intact.
-    /// Damaged parts become missing.
+    /// Checks some parts of a file that should be whole, and marks damaged ones as missing. `parts`
+    /// is a range of indices into [`Attachment::parts`]. Returns `true` if no damage was found, or
+    /// if the file was deleted along with its message.
     pub(super) fn scrub(
         &self,
         attachment: &Arc<Attachment>,
@@ -120,12 +145,14 @@ impl StoredFile {
         let mut state = lock(&self.state);
         let mut is_intact = true;
 
-        // The open file may have been deleted or replaced in the folder.
+        // Reopen the file when its scrub starts. It may have been removed or replaced in the
+        // folder, which an open handle would not show.
         if parts.start == 0 || state.attachment.as_ref() != Some(attachment) {
             self.examine(&mut state, attachment)?;
             is_intact = state.is_whole;
             if let Some(file) = &state.file {
-                // If this fails, the check reads the kernel's cache instead of the disk.
+                // Evict the whole file from the kernel's cache, so that the reads below reach the
+                // disk. If this fails, they merely check the cache.
                 let _ = fadvise(file, 0, None, Advice::DontNeed);
             }
         }
@@ -140,21 +167,20 @@ impl StoredFile {
     /// Opens the file afresh, finds out which parts it lacks, and reports whether it is whole.
     fn examine(&self, state: &mut State, attachment: &Arc<Attachment>) -> io::Result<()> {
         let (file, completeness) = self.context.folder.open(&self.message)?.unzip();
-        let hashes = file.as_ref().and_then(|file| read_part(file, attachment, Part::Hashes).ok());
-        state.hashes =
-            hashes.and_then(|bytes| PieceHashes::verified(attachment, &bytes)).map(Arc::new);
+        state.hashes = file.as_ref().and_then(|file| read_hashes(file, attachment)).map(Arc::new);
         state.file = file.map(Arc::new);
         state.is_whole = completeness == Some(Completeness::Whole);
 
+        // A file that is marked as whole, and whose list of hashes is intact, is not read now.
         let is_trusted = state.is_whole && state.hashes.is_some();
         let missing = if is_trusted { BTreeSet::new() } else { find_missing(state, attachment) };
-        let is_complete = missing.is_empty();
+        let has_all_parts = missing.is_empty();
         self.missing.send_replace(missing);
 
-        if is_complete {
-            self.finish(state)?;
+        if has_all_parts {
+            self.mark_whole(state)?;
         } else {
-            self.withdraw(state)?;
+            self.mark_partial(state)?;
         }
         state.attachment = Some(Arc::clone(attachment));
         Ok(())
@@ -178,14 +204,16 @@ impl StoredFile {
         };
 
         let mut state = lock(&self.state);
-        if self.missing.send_if_modified(|missing| missing.insert(part)) {
+        let is_newly_missing = self.missing.send_if_modified(|missing| missing.insert(part));
+        if is_newly_missing {
             tracing::warn!("{part:?} of the file of message {} {problem}", self.message.mid);
         }
-        self.withdraw(&mut state)?;
+        self.mark_partial(&mut state)?;
         Ok(None)
     }
 
-    /// Verifies and stores a part, unless it is already there.
+    /// Verifies and stores a part, unless it is already there. The last missing part makes the file
+    /// whole.
     pub(super) fn write(
         &self,
         attachment: &Attachment,
@@ -193,35 +221,44 @@ impl StoredFile {
         bytes: &[u8],
     ) -> Result<(), WriteError> {
         let hashes = self.verify(attachment, part, bytes)?;
-        let Some((file, is_new)) = self.file_for(part)? else { return Ok(()) };
+        let Some(WriteTarget { file, is_new }) = self.write_target(part)? else { return Ok(()) };
         write_part(&file, attachment, part, bytes)?;
 
         let mut state = lock(&self.state);
-        if state.file.as_ref().is_none_or(|current| !Arc::ptr_eq(current, &file)) {
-            // It was deleted or examined again meanwhile. If the part is missing, it is sent again.
+        let is_same_file = state.file.as_ref().is_some_and(|current| Arc::ptr_eq(current, &file));
+        if !is_same_file {
+            // The file was removed or reopened during the write. If the part still counts as
+            // missing, it will be sent again.
             return Ok(());
         }
 
-        let had_hashes = state.hashes.replace(hashes).is_some();
+        let had_hashes = state.hashes.is_some();
+        state.hashes = Some(hashes);
         if !had_hashes && !is_new {
-            // Perhaps only the hashes were damaged. The other parts can now be checked.
+            // An existing file has just got its list of hashes. Its other parts counted as missing
+            // because they could not be checked, but they may be intact.
             self.missing.send_replace(find_missing(&state, attachment));
         }
+
         self.missing.send_if_modified(|missing| missing.remove(&part));
         if self.missing.borrow().is_empty() {
-            return Ok(self.finish(&mut state)?);
+            return Ok(self.mark_whole(&mut state)?);
         }
 
         state.unsynced_bytes += bytes.len();
         if state.unsynced_bytes >= SYNC_BYTES {
             state.unsynced_bytes = 0;
             drop(state);
-            file.sync_data().inspect_err(|_| self.discard(&mut lock(&self.state)))?;
+            if let Err(error) = file.sync_data() {
+                self.discard(&mut lock(&self.state));
+                return Err(WriteError::Io(error));
+            }
         }
         Ok(())
     }
 
-    /// Checks the bytes of a part, and returns the file's hashes.
+    /// Checks the bytes of a part, and returns the file's list of hashes. If no list is known yet,
+    /// the part must be that list.
     fn verify(
         &self,
         attachment: &Attachment,
@@ -239,8 +276,9 @@ impl StoredFile {
         }
     }
 
-    /// The file to write a part to, and whether it was just created. `None` if the part is there.
-    fn file_for(&self, part: Part) -> Result<Option<(Arc<File>, bool)>, WriteError> {
+    /// Returns the file to write a part to, and creates it if necessary. Returns `None` if the part
+    /// is already on disk.
+    fn write_target(&self, part: Part) -> Result<Option<WriteTarget>, WriteError> {
         let mut state = lock(&self.state);
         if state.is_deleted {
             return Err(WriteError::Deleted);
@@ -253,27 +291,33 @@ impl StoredFile {
         if is_new {
             state.file = Some(Arc::new(self.context.folder.create(&self.message)?));
         }
-        Ok(state.file.clone().map(|file| (file, is_new)))
+        Ok(state.file.clone().map(|file| WriteTarget { file, is_new }))
     }
 
     /// Makes a file that has all its parts durable, and only then reports it as whole.
-    fn finish(&self, state: &mut State) -> io::Result<()> {
+    fn mark_whole(&self, state: &mut State) -> io::Result<()> {
         if let Some(file) = state.file.clone()
             && !state.is_whole
         {
-            file.sync_data()
-                .and_then(|()| self.context.folder.mark(&self.message, Completeness::Whole))
-                .inspect_err(|_| self.discard(state))?;
+            let folder = &self.context.folder;
+            let marked =
+                file.sync_data().and_then(|()| folder.mark(&self.message, Completeness::Whole));
+            if let Err(error) = marked {
+                self.discard(state);
+                return Err(error);
+            }
             state.is_whole = true;
         }
         (self.context.report)(self.message, state.is_whole);
         Ok(())
     }
 
-    /// Reports that the file is not whole, so that it is fetched.
-    fn withdraw(&self, state: &mut State) -> io::Result<()> {
-        (self.context.report)(self.message, false);
-        if std::mem::take(&mut state.is_whole) {
+    /// Reports that the file is not whole, so that it is fetched. If the folder has it marked as
+    /// whole, it is marked as partial.
+    fn mark_partial(&self, state: &mut State) -> io::Result<()> {
+        self.report_not_whole();
+        if state.is_whole {
+            state.is_whole = false;
             tracing::warn!(
                 "the file of message {} is damaged; fetching it again",
                 self.message.mid
@@ -283,7 +327,13 @@ impl StoredFile {
         Ok(())
     }
 
-    /// Starts over. After a failed sync, the kernel's cache may hold bytes that the disk lacks.
+    fn report_not_whole(&self) {
+        let is_whole = false;
+        (self.context.report)(self.message, is_whole);
+    }
+
+    /// Removes the file after a failed sync, so that all its parts are transferred again. Checking
+    /// the parts would prove nothing, since the kernel's cache may hold bytes that the disk lacks.
     fn discard(&self, state: &mut State) {
         if let Err(error) = self.clear(state) {
             tracing::error!("cannot delete the file of message {}: {error}", self.message.mid);
@@ -302,22 +352,32 @@ impl StoredFile {
         state.file = None;
         state.hashes = None;
         state.is_whole = false;
-        self.missing.send_replace(
-            state.attachment.iter().flat_map(|attachment| attachment.parts()).collect(),
-        );
-        (self.context.report)(self.message, false);
+
+        let all_parts = match &state.attachment {
+            Some(attachment) => attachment.parts().collect(),
+            None => BTreeSet::new(),
+        };
+        self.missing.send_replace(all_parts);
+        self.report_not_whole();
         self.context.folder.remove(&self.message)
     }
 }
 
-/// Reads the whole file, and returns the parts that don't match their hashes.
+/// Reads a file's list of hashes. Returns `None` if it is unreadable or doesn't match `attachment`.
+fn read_hashes(file: &File, attachment: &Attachment) -> Option<PieceHashes> {
+    let bytes = read_part(file, attachment, Part::Hashes).ok()?;
+    PieceHashes::verified(attachment, &bytes)
+}
+
+/// Reads every part, and returns those that are unreadable or don't match their hashes. Without a
+/// file or a list of hashes, that is all of them.
 fn find_missing(state: &State, attachment: &Attachment) -> BTreeSet<Part> {
-    let is_there = |part: &Part| {
+    let is_intact = |part: &Part| {
         let (Some(file), Some(hashes)) = (&state.file, &state.hashes) else { return false };
         read_part(file, attachment, *part)
             .is_ok_and(|bytes| hashes.matches(attachment, *part, &bytes))
     };
-    attachment.parts().filter(|part| !is_there(part)).collect()
+    attachment.parts().filter(|part| !is_intact(part)).collect()
 }
 
 #[cfg(test)]

@@ -1,7 +1,13 @@
-//! Reads and writes the parts of an attachment for a user or for another server.
+//! Uploads and downloads of one attached file, by a user or by another server. The QUIC, TCP and
+//! HTTP gateways all use a [`Transfer`] for this.
 //!
-//! The caller presents a *ticket*: a sealed token that names its holder and the file's message.
-//! Every read, write and poll checks again that the holder still has access.
+//! The caller presents a *ticket*, which names its holder (the *bearer*) and the file's message. A
+//! *sealed* ticket is one that is signed and encoded as text. Every read, write and poll checks
+//! again that the bearer still has access.
+//!
+//! A file is transferred in *parts*: the list of its pieces' hashes, its thumbnail, and the pieces
+//! of its content. A download of a part that this server lacks waits while the part is fetched from
+//! another server. After an upload, the client *polls* until the file is replicated.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,20 +24,22 @@ use tokio::time::{Instant, timeout};
 use super::Files;
 use super::stored_file::{StoredFile, WriteError};
 
-/// How long a user waits for a part that is on its way.
+/// How long a user waits for a missing part to be fetched.
 const READ_WAIT: Duration = Duration::from_secs(20);
-/// How long a user waits for a part that comes from another site.
+/// How long a user waits if only servers at other sites have the file. This is a little less than
+/// the time after which a transfer without progress counts as stalled.
 const REMOTE_READ_WAIT: Duration = chatty_net::transfer::STALL_LIMIT.saturating_sub(READ_WAIT);
-/// How long a user waits for a part that no server is known to have, while linked ones are asked.
+/// How long a user waits if no reachable server has the whole file, and nobody is uploading it.
+/// Meanwhile, the linked servers are asked for the part.
 const SEARCH_WAIT: Duration = Duration::from_secs(3);
 /// How long another server waits for a part, before it tries elsewhere.
 const PEER_WAIT: Duration = Duration::from_secs(2);
 /// How long a poll waits for a file to be replicated.
 const POLL_WAIT: Duration = Duration::from_secs(2);
-/// How often a waiting operation looks at things that don't wake it.
+/// How often a waiting read or poll checks again even if nothing has woken it.
 const RECHECK: Duration = Duration::from_millis(250);
 
-/// A file that was opened with a valid ticket.
+/// Access to one message's file, for the bearer of a valid ticket.
 #[derive(Clone)]
 pub struct Transfer {
     files: Files,
@@ -40,6 +48,7 @@ pub struct Transfer {
     file: Arc<StoredFile>,
 }
 
+/// The refusal for a request that this server can't serve now.
 pub(super) fn unavailable(reason: impl ToString) -> TransferRefusal {
     TransferRefusal::new(RefusalCode::Unavailable, reason.to_string())
 }
@@ -54,7 +63,7 @@ impl From<WriteError> for TransferRefusal {
             WriteError::Mismatch => RefusalCode::Invalid,
             WriteError::Deleted => RefusalCode::Deleted,
             WriteError::NoSpace => RefusalCode::NoSpace,
-            // The sender asks again what is missing.
+            // After this code, the uploader asks which parts are missing, and tries again.
             WriteError::NoHashes | WriteError::Io(_) => RefusalCode::Unavailable,
         };
         Self::new(code, error.to_string())
@@ -69,22 +78,27 @@ impl Files {
         self.authorize(ticket).await
     }
 
-    /// Opens a message's file for the operator's import.
+    /// Opens a message's file for an import, with the rights of a server.
     pub async fn open_for_import(&self, message: Identity) -> Result<Transfer, TransferRefusal> {
-        self.authorize(FileTicket::new(Bearer::Server, message, 0)).await
+        // The time doesn't matter, because the expiry of a server's ticket is not checked.
+        let issued_ms = 0;
+        self.authorize(FileTicket::new(Bearer::Server, message, issued_ms)).await
     }
 
+    /// Opens a ticket's file, if the replica grants access now and the message still exists.
     async fn authorize(&self, ticket: FileTicket) -> Result<Transfer, TransferRefusal> {
         let (lookup, file) = self.open(ticket.message).await.map_err(unavailable)?;
-        let message = match &lookup {
-            FileLookup::Live(message, _) => Some(message.clone()),
+        let timeline_entry = match &lookup {
+            FileLookup::Live(entry, _) => Some(entry.clone()),
             FileLookup::Deleted(_) | FileLookup::Unknown => None,
         };
+
         let inbox = &self.0.services.inbox;
         let check = inbox.request(move |replica, now| {
-            replica.authorize_transfer(now, &ticket, message.as_ref())
+            replica.authorize_transfer(now, &ticket, timeline_entry.as_ref())
         });
-        check.await.ok_or_else(stopping)??;
+        let authorized = check.await.ok_or_else(stopping)?;
+        authorized?;
 
         match lookup {
             FileLookup::Live(_, attachment) => {
@@ -117,14 +131,16 @@ impl Files {
 }
 
 impl Transfer {
-    /// What the message says about the file.
+    /// The message's description of the file, such as its name, size and hash.
     pub fn attachment(&self) -> &Attachment {
         &self.attachment
     }
 
+    /// Checks that the bearer still has access, and that the message still has the same file.
     async fn reauthorize(&self) -> Result<(), TransferRefusal> {
         let current = self.files.authorize(self.ticket).await?;
-        // A sender can give one message ID to two servers with different files, of which one wins.
+        // A sender can post different files under one message ID on two servers. Only one of those
+        // messages is kept, and it may not be the one that this transfer started with.
         if current.attachment != self.attachment {
             return Err(unavailable("the message's file has changed"));
         }
@@ -139,11 +155,14 @@ impl Transfer {
         answer == Some(true)
     }
 
-    /// Why a file that is stored here won't be replicated soon, if it won't.
+    /// Returns the reason why a file that is whole here won't be replicated soon. Returns `None` if
+    /// there is no such reason, or if the server is stopping.
     pub(crate) async fn replication_delay(&self) -> Option<&'static str> {
         let inbox = &self.files.0.services.inbox;
-        let delay = inbox.request(|replica, _| {
-            if replica.members().may_be_away(&replica.members().me) {
+        let reason = inbox.request(|replica, _| {
+            let members = replica.members();
+            let is_at_site_without_vote = members.may_be_away(&members.me);
+            if is_at_site_without_vote {
                 Some(STORED_AT_SITE)
             } else if !replica.has_quorum() {
                 Some(STORED_WITHOUT_MAJORITY)
@@ -151,7 +170,7 @@ impl Transfer {
                 None
             }
         });
-        delay.await?
+        reason.await.flatten()
     }
 
     /// Reads a verified part. If it is missing or damaged here, waits while it is fetched.
@@ -171,17 +190,20 @@ impl Transfer {
                 return Ok(bytes);
             }
 
+            // The part is missing. Only a user's read makes this server fetch it ahead of others.
             self.check_wait(started.elapsed()).await?;
             if self.ticket.bearer != Bearer::Server {
                 self.file.prioritize(part);
-                // If the queue is full, the next round asks again.
+                // Wake the fetcher. If its queue is full, the next iteration tries again.
                 let _ = self.files.0.demands.try_send(self.ticket.message);
             }
-            let _ = timeout(RECHECK, missing.wait_for(|missing| !missing.contains(&part))).await;
+
+            let arrival = missing.wait_for(|missing| !missing.contains(&part));
+            let _ = timeout(RECHECK, arrival).await;
         }
     }
 
-    /// Fails if the reader has waited long enough for a missing part.
+    /// Fails if a read that has `waited` this long for a missing part should give up.
     async fn check_wait(&self, waited: Duration) -> Result<(), TransferRefusal> {
         if self.ticket.bearer == Bearer::Server {
             if waited >= PEER_WAIT {
@@ -194,6 +216,8 @@ impl Transfer {
             let reason = "the upload was not finished, or the servers that have the file are down";
             return Err(TransferRefusal::new(RefusalCode::Incomplete, reason));
         }
+
+        // The limit is `READ_WAIT`, or `REMOTE_READ_WAIT` if the file must come from another site.
         if waited >= READ_WAIT && (waited >= REMOTE_READ_WAIT || !self.is_elsewhere().await) {
             return Err(unavailable("the file has not reached this server yet"));
         }
@@ -203,8 +227,9 @@ impl Transfer {
     /// Verifies and stores a part, which only the message's author may do. The part is durable once
     /// the file is whole.
     pub async fn write(&self, part: Part, bytes: Vec<u8>) -> Result<(), TransferRefusal> {
-        let message = self.ticket.message;
-        if !matches!(self.ticket.bearer, Bearer::User(account, _) if account == message.account) {
+        let author = self.ticket.message.account;
+        let is_author = matches!(self.ticket.bearer, Bearer::User(account, _) if account == author);
+        if !is_author {
             return Err(TransferRefusal::new(
                 RefusalCode::Forbidden,
                 "only its sender can upload a file",
@@ -213,25 +238,29 @@ impl Transfer {
         self.store(part, bytes).await
     }
 
-    /// Like [`Self::write`], for a caller that may act as the author.
+    /// Like [`Self::write`], but without checking that the bearer is the message's author.
     pub async fn store(&self, part: Part, bytes: Vec<u8>) -> Result<(), TransferRefusal> {
         let message = self.ticket.message;
         self.reauthorize().await?;
         self.files.store(self.file.clone(), self.attachment.clone(), part, bytes).await?;
 
         let inbox = &self.files.0.services.inbox;
+        // This makes the other servers fetch the file while it is being uploaded.
         inbox.submit(move |replica, now| replica.on_file_upload(now, &message));
         Ok(())
     }
 
-    /// What this server lacks, and how far the file has got.
+    /// Reports which parts this server lacks, and how far the file is stored and replicated.
     pub async fn status(&self) -> Result<TransferStatus, TransferRefusal> {
         let missing = self.file.missing().borrow().iter().copied().collect();
         let inbox = &self.files.0.services.inbox;
         let message = self.ticket.message;
-        let state = inbox.request(move |replica, now| replica.file_state(now, &message)).await;
-        let (state, replicas) = state.ok_or_else(stopping)?.unwrap_or((FileState::Incomplete, 0));
-        Ok(TransferStatus { missing, state, replicas: u16::try_from(replicas).unwrap_or(u16::MAX) })
+        let answer = inbox.request(move |replica, now| replica.file_state(now, &message)).await;
+
+        // A file that the replica doesn't know is incomplete, and no server has a copy of it.
+        let known = answer.ok_or_else(stopping)?;
+        let (state, copies) = known.unwrap_or((FileState::Incomplete, 0));
+        Ok(TransferStatus { missing, state, replicas: u16::try_from(copies).unwrap_or(u16::MAX) })
     }
 
     /// Like [`Self::status`], but if nothing is missing here, first waits briefly for the file to
@@ -240,15 +269,22 @@ impl Transfer {
         self.reauthorize().await?;
         let started = Instant::now();
         let inbox = &self.files.0.services.inbox;
+
+        // The ledger is the replica's record of which server holds which file.
         let mut ledger = self.files.0.services.ledger.clone();
         loop {
+            // Only a change from here on ends the wait below.
             ledger.mark_unchanged();
             let status = self.status().await?;
-            let is_settled = status.state == FileState::Replicated || !status.missing.is_empty();
-            if is_settled
-                || started.elapsed() >= POLL_WAIT
-                || inbox.request(|replica, _| replica.has_quorum()).await == Some(false)
-            {
+            let awaits_replication =
+                status.missing.is_empty() && status.state != FileState::Replicated;
+            if !awaits_replication || started.elapsed() >= POLL_WAIT {
+                return Ok(status);
+            }
+
+            // Without a majority, waiting is pointless.
+            let has_quorum = inbox.request(|replica, _| replica.has_quorum()).await;
+            if has_quorum == Some(false) {
                 return Ok(status);
             }
             let _ = timeout(RECHECK, ledger.changed()).await;
