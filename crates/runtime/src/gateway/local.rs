@@ -1,5 +1,9 @@
-//! A client session inside the server's process. HTTP routes act through one, so that they have the
-//! same access rules and limits as every other client.
+//! A client session inside the server's process. HTTP routes act through such a session, so that
+//! they have the same access rules and limits as every other client.
+//!
+//! A caller opens a [`LocalSession`], attaches it to log in, and then sends requests. The requests
+//! go straight to the replica. The replica's items arrive encoded in the session's send queue, as
+//! for any client, and are decoded here. An item that refuses a request becomes a [`Rejection`].
 
 use std::collections::VecDeque;
 use std::net::IpAddr;
@@ -20,19 +24,23 @@ use tokio::time::{sleep, timeout};
 use super::sessions::{Session, SessionOptions, SessionPermit, Sessions};
 use crate::inbox::InboxSender;
 
-/// When to retry after this server was unavailable.
+/// How long a caller is told to wait before a retry if this server is unavailable.
 const RETRY_MS: u32 = 1000;
-/// How long a new session waits for changes that other servers have acknowledged, and how often it checks.
+/// The longest time that a new session spends in [`await_acknowledged_changes`].
 const APPLY_LIMIT: Duration = Duration::from_secs(1);
+/// How often that function checks whether the changes are applied.
 const APPLY_POLL: Duration = Duration::from_millis(2);
+/// The ID for a request whose response, if any, nobody waits for.
+const UNAWAITED_REQUEST: RequestId = RequestId(0);
 
 /// Why a request failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejection {
+    /// The kind of error, for programs.
     pub cause: ErrorReason,
     /// The message for the user.
     pub reason: String,
-    /// When to try again, or 0 if that would not help.
+    /// How long to wait before a retry, or 0 if a retry would not help.
     pub retry_ms: u32,
 }
 
@@ -43,7 +51,7 @@ impl From<Rejection> for chatty_irc::Rejection {
 }
 
 impl Rejection {
-    /// This server can't serve the request now, but another may.
+    /// The rejection of a request that this server can't serve now, although another server may.
     pub fn unavailable(reason: impl Into<String>) -> Self {
         Self { cause: Code::NotReady.into(), reason: reason.into(), retry_ms: RETRY_MS }
     }
@@ -53,9 +61,12 @@ impl Rejection {
     }
 }
 
-/// Waits until this server has applied the changes that other servers have acknowledged, such as a
-/// new or revoked token. They wait for it to receive a change, but not for its disk. Unlike other
-/// clients, an HTTP client can't say which events it has seen. Returns `None` if the server stops.
+/// Waits until this server has applied the changes that other servers may have acknowledged to
+/// their clients, such as a new or revoked token. Returns `None` if the server is stopping.
+///
+/// Another server acknowledges such a change once this server has received it, but the change takes
+/// effect here only once it is on disk. Other clients bridge that gap with their cursor, but an
+/// HTTP client has none.
 async fn await_acknowledged_changes(inbox: &InboxSender) -> Option<()> {
     let changes = inbox.request(|replica, _| replica.unapplied_changes()).await?;
     let mut are_applied = changes.is_empty();
@@ -68,41 +79,51 @@ async fn await_acknowledged_changes(inbox: &InboxSender) -> Option<()> {
     Some(())
 }
 
-/// A session that ends when it is dropped. No method has a timeout.
+/// A client session inside this process, which ends when it is dropped. Its methods wait for
+/// responses without a timeout.
 pub struct LocalSession {
     session: Session,
     /// Items that were taken from the send queue but not returned yet.
     items: VecDeque<Item>,
-    /// Their cost. The core counts it against the session until all of them have been returned.
-    cost: usize,
-    detail: Option<RefusalDetail>,
+    /// The cost, roughly the encoded size, of the items last taken from the queue. The replica
+    /// counts it as unsent output until all of them have been returned.
+    unreported_cost: usize,
+    /// The precise reason for the next refusal. The replica sends it just before a refusal whose
+    /// own code is less specific.
+    refusal_detail: Option<RefusalDetail>,
+    /// The ID of the latest request, or 0 before the first.
     last_request: u64,
+    /// The runtime on which `drop` spawns the task that ends the session.
     runtime: Handle,
     _permit: SessionPermit,
 }
 
 impl LocalSession {
-    /// Opens an unattended session for a client at this address. It never creates a guest.
+    /// Opens a session for a client at the address `from`. The session is *unattended*: no person
+    /// reads it, so the direct messages that it receives stay unread. It never creates a guest.
     pub async fn open(sessions: &Sessions, from: IpAddr) -> Result<Self, Rejection> {
         let permit = sessions.acquire(from).map_err(|full| Rejection::unavailable(full.reason))?;
-        // A server with a stalled disk still answers from what it has.
+
+        // A timeout is ignored, so that a server with a stalled disk answers from what it has.
         let _ = timeout(APPLY_LIMIT, await_acknowledged_changes(&sessions.inbox)).await;
+
         let source = ClientSource { guests: GuestPolicy::Refused, from: Some(from) };
         let session = sessions.open(SessionOptions { deadline: None, source }).await;
-        let session = Self {
+        let local = Self {
             session: session.ok_or_else(Rejection::stopping)?,
             items: VecDeque::new(),
-            cost: 0,
-            detail: None,
+            unreported_cost: 0,
+            refusal_detail: None,
             last_request: 0,
             runtime: Handle::current(),
             _permit: permit,
         };
-        session.send(Request::Unattended(Plain { request: RequestId(0) })).await?;
-        Ok(session)
+        local.send(Request::Unattended(Plain { request: UNAWAITED_REQUEST })).await?;
+        Ok(local)
     }
 
-    /// Attaches and waits for the welcome.
+    /// Sends the request that starts the session, and returns its response, the welcome. Any items
+    /// before the welcome are dropped.
     pub async fn attach(&mut self, attach: Attach) -> Result<Welcome, Rejection> {
         self.send(Request::Attach(attach)).await?;
         loop {
@@ -117,28 +138,34 @@ impl LocalSession {
         self.session.submit_unencoded(request).await.map_err(|_| Rejection::stopping())
     }
 
-    /// Like [`Self::send`], for a feature's request that writes nothing under its own ID.
+    /// Sends a feature's request without waiting for its response. The request gets no `Mid`, so it
+    /// must not be one that writes a change under that ID.
     pub async fn send_feature<F: Feature>(&mut self, feature: &F) -> Result<(), Rejection> {
-        self.last_request += 1;
-        let request = RequestId(self.last_request);
-        let what = chatty_core::types::to_bytes(feature);
-        let payload = RawRequest { request, mid: Mid::default(), number: F::NUMBER, what };
-        self.send(Request::Feature(payload)).await
+        let request = self.next_request_id();
+        let body = chatty_core::types::to_bytes(feature);
+        let raw = RawRequest { request, mid: Mid::default(), number: F::NUMBER, what: body };
+        self.send(Request::Feature(raw)).await
     }
 
-    /// Sends a request and returns all items up to its response, which is the last.
+    fn next_request_id(&mut self) -> RequestId {
+        self.last_request += 1;
+        RequestId(self.last_request)
+    }
+
+    /// Sends the request that `request` builds from a new ID. Returns all items that arrive up to
+    /// and including its response.
     pub async fn call(
         &mut self,
         request: impl FnOnce(RequestId) -> Request,
     ) -> Result<Vec<Item>, Rejection> {
-        self.last_request += 1;
-        let id = RequestId(self.last_request);
+        let id = self.next_request_id();
         self.send(request(id)).await?;
 
         let mut items = Vec::new();
         loop {
             let item = self.next().await?;
             let is_last = match &item {
+                // A long list comes in several items, and all but the last have `more` set.
                 Item::Rooms(list) if list.more => false,
                 Item::Participants(list) if list.more => false,
                 item => item.request() == id,
@@ -150,18 +177,20 @@ impl LocalSession {
         }
     }
 
-    /// Like [`Self::call`], for a feature's request. `mid` identifies its change or its message.
+    /// Like [`Self::call`], for a feature's request. `mid` is the ID of the change or message that
+    /// the request writes.
     pub async fn call_feature<F: Feature>(
         &mut self,
         mid: Mid,
         feature: &F,
     ) -> Result<Vec<Item>, Rejection> {
-        let what = chatty_core::types::to_bytes(feature);
-        self.call(|request| Request::Feature(RawRequest { request, mid, number: F::NUMBER, what }))
-            .await
+        let body = chatty_core::types::to_bytes(feature);
+        let build_request =
+            |request| Request::Feature(RawRequest { request, mid, number: F::NUMBER, what: body });
+        self.call(build_request).await
     }
 
-    /// The next item. Cancel safe.
+    /// Waits for the next item. This is cancel safe.
     ///
     /// # Errors
     /// A request was rejected, or the session has ended.
@@ -169,12 +198,14 @@ impl LocalSession {
         loop {
             match self.items.pop_front() {
                 Some(Item::Refused(Refused { request, code, reason, retry_ms })) => {
-                    let detail = self.detail.take().filter(|detail| detail.request == request);
+                    let detail =
+                        self.refusal_detail.take().filter(|detail| detail.request == request);
                     let cause = detail.map_or_else(|| code.into(), |detail| detail.why);
                     return Err(Rejection { cause, reason, retry_ms });
                 }
+                // A `Fact` is a feature's update. This one explains the refusal that follows it.
                 Some(Item::Fact(update)) if update.number == RefusalDetail::NUMBER => {
-                    self.detail = RefusalDetail::read(&update);
+                    self.refusal_detail = RefusalDetail::read(&update);
                 }
                 Some(item) => return Ok(item),
                 None => self.receive().await?,
@@ -182,19 +213,26 @@ impl LocalSession {
         }
     }
 
+    /// Refills the empty `items` from the send queue, and waits for output if there is none.
     async fn receive(&mut self) -> Result<(), Rejection> {
-        self.session.on_sent(std::mem::take(&mut self.cost));
+        self.session.on_sent(std::mem::take(&mut self.unreported_cost));
         let frames = self.session.queue.next().await;
         if frames.is_empty() {
             return Err(Rejection::unavailable("the server closed the session; try again"));
         }
 
         for frame in frames {
-            self.cost += frame.cost;
+            self.unreported_cost += frame.cost;
+
+            // An entry of the queue can hold several items. Each is a length, a byte for its kind,
+            // and a body. The length is never 0. An item that can't be decoded is skipped.
             let mut bytes = &frame.bytes[..];
             while let Ok(Some(length)) = framing::complete_frame_len(bytes, usize::MAX) {
                 let (encoded, rest) = bytes[LENGTH_BYTES..].split_at(length);
-                self.items.extend(Item::decode(encoded[0], &encoded[1..]).ok());
+                let kind = encoded[0];
+                if let Ok(item) = Item::decode(kind, &encoded[1..]) {
+                    self.items.push_back(item);
+                }
                 bytes = rest;
             }
         }
@@ -206,8 +244,10 @@ impl Drop for LocalSession {
     fn drop(&mut self) {
         let session = self.session.clone();
         self.runtime.spawn(async move {
-            // This avoids the grace period of a lost connection. It fails only if the server stops.
-            let _ = session.submit(Request::Detach(Plain { request: RequestId(0) }), 0).await;
+            // Without `Detach`, the replica would allow a grace period, as for a lost connection.
+            // The request counts as 0 bytes in the inbox, and fails only if the server is stopping.
+            let detach = Request::Detach(Plain { request: UNAWAITED_REQUEST });
+            let _ = session.submit(detach, 0).await;
             session.end().await;
         });
     }

@@ -1,4 +1,11 @@
-//! File transfers of native clients and other servers, over QUIC or TCP.
+//! Serves the connections on which native clients and other servers upload and download files.
+//!
+//! Each file has its own stream. A QUIC connection can have many streams, and a TCP connection is
+//! a single one. The requester first sends a *ticket*, a signed permission to transfer one file,
+//! and gets the file's status. It can then put or get *parts* of the file, and *poll*, which waits
+//! briefly for the file to be replicated. A refusal ends the stream.
+//!
+//! The tasks run on the file service's low-priority threads.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -20,16 +27,25 @@ use crate::transport::close::{self, DONE, FULL};
 
 /// The maximum number of connections for transfers. Each buffers up to 4 MiB.
 const CONNECTIONS_MAX: usize = 256;
-/// The maximum number of those from one address.
+/// The maximum number of connections for transfers from one address.
 const ADDRESS_CONNECTIONS_MAX: usize = 64;
 /// The time to present a ticket, after connecting or after the connection's last transfer.
 const OPEN_LIMIT: Duration = Duration::from_secs(10);
 const BUSY: &str = "the server is busy with other file transfers";
 
+/// How a stream has ended, as far as it matters to its connection.
+enum StreamEnd {
+    /// The requester sent no ticket in time, or was refused as forbidden.
+    Unauthorized,
+    /// The stream ended for any other reason, with or without success.
+    Served,
+}
+
 /// Admits and serves transfers. Clones share the limits.
 #[derive(Clone)]
 pub struct Transfers {
     files: Files,
+    /// Has one permit for each further connection that may be admitted.
     connections: Arc<Semaphore>,
     addresses: AddressLimiter,
 }
@@ -40,13 +56,17 @@ impl Transfers {
         Self { files, connections, addresses: AddressLimiter::new(ADDRESS_CONNECTIONS_MAX) }
     }
 
-    /// The files that it serves.
+    /// The file service that stores the transferred files.
     pub const fn files(&self) -> &Files {
         &self.files
     }
 
+    /// Admits a connection from this address. Returns its permits under the total limit and under
+    /// the address's limit, or `None` if either limit is reached.
     fn acquire(&self, from: IpAddr) -> Option<(OwnedSemaphorePermit, AddressPermit)> {
-        self.connections.clone().try_acquire_owned().ok().zip(self.addresses.acquire(from))
+        let connection_permit = self.connections.clone().try_acquire_owned().ok();
+        let address_permit = self.addresses.acquire(from);
+        connection_permit.zip(address_permit)
     }
 
     /// Starts serving a QUIC connection, which has a stream for each file.
@@ -62,13 +82,17 @@ impl Transfers {
             loop {
                 tokio::select! {
                     accepted = connection.accept_bi() => {
-                        let Ok((to, from)) = accepted else { return };
-                        streams.spawn(serve(files.clone(), Responder::new(from, to)));
+                        let Ok((send, receive)) = accepted else { return };
+                        streams.spawn(serve(files.clone(), Responder::new(receive, send)));
                     }
-                    // Without a valid ticket, a connection can't hold its permit.
-                    Some(ended) = streams.join_next() => if !matches!(ended, Ok(true)) && streams.is_empty() {
-                        break;
-                    },
+                    Some(ended) = streams.join_next() => {
+                        // Each stream restarts the timer below. Without this check, streams with
+                        // no valid ticket could keep the connection and its permit for ever.
+                        let was_served = matches!(ended, Ok(StreamEnd::Served));
+                        if !was_served && streams.is_empty() {
+                            break;
+                        }
+                    }
                     () = tokio::time::sleep(OPEN_LIMIT), if streams.is_empty() => break,
                 }
             }
@@ -91,46 +115,52 @@ impl Transfers {
     }
 }
 
-/// Serves one stream to its end. Returns whether its ticket was genuine.
-async fn serve(files: Files, mut stream: Responder) -> bool {
+/// Reads a stream's ticket, and then serves the stream to its end.
+async fn serve(files: Files, mut stream: Responder) -> StreamEnd {
     let Ok(Ok(TransferRequest::Open(ticket))) = timeout(OPEN_LIMIT, stream.receive()).await else {
-        return false;
+        return StreamEnd::Unauthorized;
     };
 
-    let served = async { respond(&files.transfer(&ticket).await?, &mut stream).await }.await;
-    let is_genuine = !matches!(served, Err(TransferRefusal { code: RefusalCode::Forbidden, .. }));
-    if let Err(refusal) = served {
+    let result = match files.transfer(&ticket).await {
+        Ok(transfer) => respond(&transfer, &mut stream).await,
+        Err(refusal) => Err(refusal),
+    };
+    let is_forbidden = matches!(result, Err(TransferRefusal { code: RefusalCode::Forbidden, .. }));
+    if let Err(refusal) = result {
         refuse(&mut stream, refusal).await;
     }
+
     stream.close().await;
-    is_genuine
+    if is_forbidden { StreamEnd::Unauthorized } else { StreamEnd::Served }
 }
 
-/// Handles requests in order, until the stream ends or one is refused.
+/// Sends the file's status, and then handles requests in order. Returns `Ok` when the stream ends
+/// or fails, and otherwise the first refusal, which the caller must send.
 async fn respond(transfer: &Transfer, stream: &mut Responder) -> Result<(), TransferRefusal> {
     let mut response = Some(TransferResponse::Status(transfer.status().await?));
     loop {
-        if let Some(response) = response
-            && stream.send(&response).await.is_err()
-        {
-            return Ok(());
+        if let Some(response) = response {
+            let Ok(()) = stream.send(&response).await else { return Ok(()) };
         }
 
         let Ok(request) = stream.receive().await else { return Ok(()) };
         response = match request {
             TransferRequest::Put(PartData { part, bytes }) => {
-                transfer.write(part, bytes).await.map(|()| None)?
+                transfer.write(part, bytes).await?;
+                // A successful put has no response.
+                None
             }
             TransferRequest::Get(part) => {
-                Some(TransferResponse::Data(PartData { part, bytes: transfer.read(part).await? }))
+                let bytes = transfer.read(part).await?;
+                Some(TransferResponse::Data(PartData { part, bytes }))
             }
             TransferRequest::Poll(()) => {
                 let status = transfer.poll().await?;
-                if status.state == FileState::Stored
-                    && status.missing.is_empty()
-                    && let Some(reason) = transfer.replication_delay().await
-                {
-                    // The requester may be gone.
+                let awaits_replication =
+                    status.state == FileState::Stored && status.missing.is_empty();
+                if awaits_replication && let Some(reason) = transfer.replication_delay().await {
+                    // Further polls would be in vain. Tell the requester that the file is stored,
+                    // and then why it won't be replicated soon. The requester may be gone.
                     let _ = stream.send(&TransferResponse::Status(status)).await;
                     return Err(TransferRefusal::new(RefusalCode::Unavailable, reason));
                 }
