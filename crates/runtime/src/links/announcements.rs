@@ -1,8 +1,10 @@
-//! Small documents that linked servers show each other, outside replication. They never reach the
-//! replica, a log or the database.
+//! Announcements: small JSON *documents* that linked servers send each other, outside replication.
+//! They never reach the replica, a log or the database. Services use them to coordinate, for
+//! example to share the web certificate.
 //!
-//! A server has one current document for each [`Topic`]. It sends it on every new link and whenever
-//! it changes. A receiver keeps the latest one for as long as the link lasts.
+//! A server has at most one current document for each [`Topic`]. It sends the document on every new
+//! link, and on all links whenever the document changes. A receiver keeps each peer's latest
+//! document for as long as the link lasts.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,15 +20,19 @@ use tokio::sync::watch;
 
 use crate::transport::send_queue::{EncodedFrame, SendQueue};
 
-/// What a document is about. The number is its frame kind, which older servers skip. The body is
-/// JSON.
+/// What a document is about. The discriminant is the kind of the frame that carries the document.
+/// A server skips the kinds that it doesn't know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Topic {
+    /// The web addresses of the current and recently removed servers.
     WebOrigins = 128,
+    /// The certificate for HTTPS, and the state of its renewal.
     WebCertificate = 129,
+    /// Requests for purges, and reports on them.
     Purge = 130,
+    /// Like `WebCertificate`, for the cluster's previous public name.
     PreviousWebCertificate = 131,
-    /// The addresses from which the sender's links come.
+    /// The address at which the sender sees each server that it is linked with.
     PeerAddresses = 132,
 }
 
@@ -44,23 +50,28 @@ impl Topic {
 #[derive(Clone, Default)]
 pub struct Announcements(watch::Sender<State>);
 
+/// All current documents.
 #[derive(Default)]
 struct State {
-    /// This server's documents, as whole frames.
+    /// This server's documents, as encoded frames that are ready to send.
     own: BTreeMap<Topic, Bytes>,
     links: BTreeMap<LinkId, Link>,
 }
 
+/// A link to another server, and the documents that have arrived on it.
 struct Link {
     peer: Peer,
+    /// The send queue of the link's control stream, which carries the documents.
     queue: Arc<SendQueue>,
+    /// The peer's latest documents, as JSON.
     received: BTreeMap<Topic, Bytes>,
 }
 
-/// A linked server, and its document if one has arrived.
+/// A linked server, and its document on one topic.
 pub struct Announced<T> {
     pub name: ServerName,
     pub disk: ServerId,
+    /// `None` if no document has arrived, or if it can't be parsed.
     pub document: Option<T>,
 }
 
@@ -77,26 +88,30 @@ impl AnnouncementWatch {
 }
 
 impl Announcements {
-    /// Replaces this server's document, and sends it if it changed.
+    /// Replaces this server's document on a topic. If it has changed, sends it on every link.
     pub fn publish(&self, topic: Topic, document: &impl Serialize) {
         let Ok(body) = serde_json::to_vec(document) else { return };
         let mut frame = BytesMut::new();
-        if let Err(error) = put_frame(&mut frame, topic as u8, |to| to.extend_from_slice(&body)) {
-            return tracing::error!("cannot send {topic:?} to the other servers: {error}");
+        let framed = put_frame(&mut frame, topic as u8, |buffer| buffer.extend_from_slice(&body));
+        if let Err(error) = framed {
+            tracing::error!("cannot send {topic:?} to the other servers: {error}");
+            return;
         }
 
         let frame = frame.freeze();
         self.0.send_if_modified(|state| {
             let previous = state.own.insert(topic, frame.clone());
             if previous.as_ref() != Some(&frame) {
-                state.links.values().for_each(|link| link.send(&frame));
+                for link in state.links.values() {
+                    link.send(&frame);
+                }
             }
-            // Watchers only care about other servers.
+            // `false` means that no watcher is woken. Watchers only care about other servers.
             false
         });
     }
 
-    /// Returns every linked server with its document.
+    /// Returns every linked server with its document on this topic.
     pub fn read<T: DeserializeOwned>(&self, topic: Topic) -> Vec<Announced<T>> {
         let announced = |link: &Link| Announced {
             name: link.peer.slot.clone(),
@@ -106,6 +121,7 @@ impl Announcements {
         self.0.borrow().links.values().map(announced).collect()
     }
 
+    /// Starts watching for links that come or go, and for documents that arrive.
     pub fn watch(&self) -> AnnouncementWatch {
         AnnouncementWatch(self.0.subscribe())
     }
@@ -114,16 +130,20 @@ impl Announcements {
     pub(super) fn link_up(&self, id: LinkId, peer: Peer, queue: Arc<SendQueue>) {
         let link = Link { peer, queue, received: BTreeMap::new() };
         self.0.send_modify(|state| {
-            state.own.values().for_each(|frame| link.send(frame));
+            for frame in state.own.values() {
+                link.send(frame);
+            }
             state.links.insert(id, link);
         });
     }
 
+    /// Forgets a link and the documents that arrived on it.
     pub(super) fn link_down(&self, id: LinkId) {
         self.0.send_if_modified(|state| state.links.remove(&id).is_some());
     }
 
-    /// Takes a frame if it is a document, and returns whether it was.
+    /// Stores the document in a frame that has arrived on the link `id`. Returns `false` if the
+    /// frame is not an announcement.
     pub(super) fn receive(&self, id: LinkId, frame: &RawFrame) -> bool {
         let Some(topic) = Topic::ALL.into_iter().find(|topic| *topic as u8 == frame.kind) else {
             return false;
@@ -140,6 +160,7 @@ impl Announcements {
 
 impl Link {
     fn send(&self, frame: &Bytes) {
+        // The replica doesn't know of this frame, so it has no cost in the replica's flow control.
         self.queue.push(EncodedFrame { bytes: frame.clone(), cost: 0 });
     }
 }

@@ -1,7 +1,9 @@
-//! Compares the settings that all servers must share. Servers exchange them in their hellos.
+//! Compares the settings that all servers must share, and logs the differences. Each server sends
+//! these settings in its *hello*, the first frame on a new connection.
 //!
 //! Servers with different voters would disagree about what is *replicated*, so they do not link.
-//! With different retention they link, and the most lenient setting applies.
+//! Servers with different *retention*, the limit on how long messages are kept, do link. The most
+//! lenient retention then applies.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -10,17 +12,22 @@ use chatty_core::event::Retention;
 use chatty_core::id::ServerName;
 use chatty_core::wire::frame::SharedConfig;
 
-/// Returns why two servers must not link, worded identically on both sides.
+const DAY_MS: u64 = 86_400_000;
+
+/// Compares the voters of two servers, each given as its name and its settings. Returns `None` if
+/// they agree. Otherwise returns why they must not link, worded identically on both sides.
 pub(super) fn voters_differ(
     me: (&ServerName, &SharedConfig),
     other: (&ServerName, &SharedConfig),
 ) -> Option<String> {
-    if me.1.voters == other.1.voters {
+    let (my_name, my_config) = me;
+    let (other_name, other_config) = other;
+    if my_config.voters == other_config.voters {
         return None;
     }
 
     // Ordering the servers by name gives both sides the same text.
-    let (first, second) = if me.0 < other.0 { (me, other) } else { (other, me) };
+    let (first, second) = if my_name < other_name { (me, other) } else { (other, me) };
     let (first_name, first_config) = first;
     let (second_name, second_config) = second;
     Some(format!(
@@ -39,30 +46,32 @@ fn voter_list(config: &SharedConfig) -> String {
     names.join(", ")
 }
 
-/// The mismatch last logged for each server, so that it is not repeated on every dial.
+/// Logs configuration mismatches. It remembers the last one for each server, so that the same
+/// message is not repeated on every dial.
 #[derive(Default)]
 pub struct MismatchLog(Mutex<BTreeMap<ServerName, String>>);
 
 impl MismatchLog {
-    /// Remembers a mismatch, and returns whether it differs from the last one for that server.
-    fn should_log(&self, server_name: &ServerName, mismatch: &str) -> bool {
+    /// Records a mismatch as the last one for a server. Returns `false` if it was that already.
+    fn record_if_new(&self, server_name: &ServerName, mismatch: &str) -> bool {
         let mut logged = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        // This is bounded, because only configured servers are greeted.
-        logged
-            .insert(server_name.clone(), mismatch.to_owned())
-            .is_none_or(|before| before != mismatch)
+        // The map is bounded, because it has one entry for each server that may link.
+        let previous = logged.insert(server_name.clone(), mismatch.to_owned());
+        previous.is_none_or(|previous| previous != mismatch)
     }
 
     /// Logs why a server is not linked, unless that reason was the last one logged for it.
-    pub(super) fn error(&self, server_name: &ServerName, reason: &str) {
-        // The reason may come from either side.
+    pub(super) fn log_refusal(&self, server_name: &ServerName, reason: &str) {
+        // Either side may find the mismatch first. Without the prefix, both give the same text.
         let reason = reason.trim_start_matches(crate::transport::close::REMOTE_CLOSE_PREFIX);
-        if self.should_log(server_name, reason) {
+        let is_new = self.record_if_new(server_name, reason);
+        if is_new {
             tracing::error!("not linked with {server_name}: {reason}");
         }
     }
 
-    /// Warns about a different retention. The servers link regardless.
+    /// Warns if a peer's retention, `there`, differs from this server's, `here`. This is the last
+    /// check before the servers link. If they agree, the peer's last mismatch is forgotten.
     pub(super) fn compare_retention(
         &self,
         server_name: &ServerName,
@@ -75,7 +84,7 @@ impl MismatchLog {
         }
 
         let describe = |retention: Retention| {
-            format!("days = {}, messages = {}", retention.age_ms / 86_400_000, retention.messages)
+            format!("days = {}, messages = {}", retention.age_ms / DAY_MS, retention.messages)
         };
         let mismatch = format!(
             "{server_name} has a different [retention] in its server.toml ({}) than this server ({}): rooms without \
@@ -83,7 +92,8 @@ impl MismatchLog {
             describe(there),
             describe(here)
         );
-        if self.should_log(server_name, &mismatch) {
+        let is_new = self.record_if_new(server_name, &mismatch);
+        if is_new {
             tracing::warn!("{mismatch}");
         }
     }
@@ -97,7 +107,7 @@ mod tests {
         ServerName::new(format!("s{n}")).unwrap()
     }
 
-    fn common(voters: &[u8]) -> SharedConfig {
+    fn config_with_voters(voters: &[u8]) -> SharedConfig {
         let voters = voters.iter().map(|n| nth_name(*n)).collect();
         SharedConfig { voters, retention: Retention::default() }
     }
@@ -106,9 +116,9 @@ mod tests {
     fn voter_mismatch_is_worded_identically_on_both_sides() {
         let s1 = nth_name(1);
         let s2 = nth_name(2);
-        let few = common(&[1, 2]);
-        let all = common(&[3, 2, 1]);
-        assert_eq!(voters_differ((&s1, &all), (&s2, &common(&[1, 2, 3]))), None);
+        let few = config_with_voters(&[1, 2]);
+        let all = config_with_voters(&[3, 2, 1]);
+        assert_eq!(voters_differ((&s1, &all), (&s2, &config_with_voters(&[1, 2, 3]))), None);
         let reason = voters_differ((&s1, &few), (&s2, &all)).unwrap();
         assert!(reason.contains("s1 has the voters s1, s2, but s2 has s1, s2, s3,"), "{reason}");
         assert_eq!(voters_differ((&s2, &all), (&s1, &few)), Some(reason));
@@ -117,11 +127,11 @@ mod tests {
     #[test]
     fn mismatch_is_logged_once_until_it_is_fixed() {
         let mismatches = MismatchLog::default();
-        assert!(mismatches.should_log(&nth_name(1), "this"));
-        assert!(!mismatches.should_log(&nth_name(1), "this"));
-        assert!(mismatches.should_log(&nth_name(2), "this"));
-        assert!(mismatches.should_log(&nth_name(1), "that"));
+        assert!(mismatches.record_if_new(&nth_name(1), "this"));
+        assert!(!mismatches.record_if_new(&nth_name(1), "this"));
+        assert!(mismatches.record_if_new(&nth_name(2), "this"));
+        assert!(mismatches.record_if_new(&nth_name(1), "that"));
         mismatches.compare_retention(&nth_name(1), Retention::default(), Retention::default());
-        assert!(mismatches.should_log(&nth_name(1), "that"));
+        assert!(mismatches.record_if_new(&nth_name(1), "that"));
     }
 }

@@ -1,8 +1,13 @@
 //! Distinguishes a restarted server from a running copy of its data folder.
 //!
-//! Both look the same at first: a new run says hello with a server ID that is already linked. After
-//! a restart the old run is dead; with a copy it is alive. So the old run is pinged, and the
-//! newcomer is refused only if the old run answers a ping sent after the newcomer's hello.
+//! A *run* is one execution of a server. In a [`Peer`], `slot` is the server's name, `server`
+//! identifies its disk, and `origin` its run.
+//!
+//! A restart and a copy look the same at first: a new run, the *newcomer*, connects with the ID of
+//! a disk that is already linked through an *old run*. After a restart the old run is dead, but
+//! with a copy it is alive. So the event loop pings the old run, while the newcomer waits here. If
+//! the old run answers a ping that was sent after the newcomer arrived, the newcomer is refused. If
+//! the old run's link ends, or it doesn't answer in time, the newcomer is accepted.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -14,37 +19,39 @@ use chatty_core::time::Time;
 use super::Links;
 use crate::inbox::PendingLink;
 
-/// An old run that is silent for this long, and for this many round trips, is considered dead. The
-/// replica's own probe usually notices sooner, but frames still in flight from the dead run can
-/// delay it.
-const ANSWER_LIMIT: Duration = Duration::from_secs(1);
-const ROUND_TRIPS: u32 = 4;
-/// The limit while the round trip time is unknown because the link is new.
-const UNKNOWN_LIMIT: Duration = Duration::from_secs(4);
+/// The least time that an old run has to answer before it is considered dead. The replica usually
+/// notices a dead peer sooner by itself, but frames still in flight from that peer can delay this.
+const ANSWER_LIMIT_MIN: Duration = Duration::from_secs(1);
+/// On a slow link, the old run has this many round trips to answer.
+const ANSWER_ROUND_TRIPS: u32 = 4;
+/// The time to answer if the old run's link is so new that its round trip is unknown.
+const NEW_LINK_ANSWER_LIMIT: Duration = Duration::from_secs(4);
 
 /// New connections that wait for the old run to answer or time out, at most one per server name.
 #[derive(Default)]
 pub(crate) struct DuplicateChecks(BTreeMap<ServerName, DuplicateCheck>);
 
+/// A newcomer that waits until it is known whether the old run is alive.
 struct DuplicateCheck {
     /// The run that is already linked.
-    old: Origin,
-    /// Pings sent before this time prove nothing.
+    old_run: Origin,
+    /// When the newcomer arrived, on the replica's clock. Answers to earlier pings prove nothing.
     started: Time,
     /// When the old run is considered dead if it has not answered.
-    until: Instant,
+    deadline: Instant,
     newcomer: PendingLink,
 }
 
 impl DuplicateChecks {
-    /// Makes a newcomer wait for the old run, given its round trip time (zero if unknown).
+    /// Makes a newcomer wait. `round_trip` is that of the old run's link, or zero if it is unknown.
+    /// The caller must then have the old run pinged.
     ///
     /// # Errors
-    /// Returns the newcomer if another one is already waiting.
+    /// Returns the newcomer if another one with the same name is already waiting.
     pub(crate) fn begin(
         &mut self,
         now: Time,
-        old: Origin,
+        old_run: Origin,
         round_trip: Duration,
         newcomer: PendingLink,
     ) -> Result<(), Box<PendingLink>> {
@@ -52,48 +59,53 @@ impl DuplicateChecks {
         if self.0.contains_key(&server_name) {
             return Err(Box::new(newcomer));
         }
-        let until = Instant::now() + answer_limit(round_trip);
-        self.0.insert(server_name, DuplicateCheck { old, started: now, until, newcomer });
+
+        let deadline = Instant::now() + answer_limit(round_trip);
+        self.0.insert(server_name, DuplicateCheck { old_run, started: now, deadline, newcomer });
         Ok(())
     }
 
-    /// Handles the answer to a ping sent at `sent`. Returns the newcomer that must now be refused.
-    pub(crate) fn answered(&mut self, by: &Peer, sent: Time) -> Option<PendingLink> {
-        let check = self.0.get(&by.slot)?;
-        let is_old_run_alive = check.old == by.origin && check.started <= sent;
+    /// Handles a peer's answer to a ping. If the answer shows that an old run is alive, ends that
+    /// check and returns its newcomer, which must be refused.
+    pub(crate) fn answered(&mut self, peer: &Peer, ping_sent: Time) -> Option<PendingLink> {
+        let check = self.0.get(&peer.slot)?;
+        let is_old_run_alive = check.old_run == peer.origin && check.started <= ping_sent;
         if !is_old_run_alive {
             return None;
         }
-        self.0.remove(&by.slot).map(|check| check.newcomer)
+        self.0.remove(&peer.slot).map(|check| check.newcomer)
     }
 
-    /// Returns a newcomer whose old run is no longer linked or did not answer.
+    /// Ends one check whose old run is considered dead, if there is one. Returns its newcomer,
+    /// which may now be linked.
     pub(crate) fn take_accepted(&mut self, links: &Links) -> Option<PendingLink> {
-        let over = self.0.iter().find(|(server_name, check)| check.is_over(server_name, links));
-        let server_name = over.map(|(server_name, _)| server_name.clone())?;
+        let (server_name, _) =
+            self.0.iter().find(|(server_name, check)| check.is_old_run_dead(server_name, links))?;
+        let server_name = server_name.clone();
         self.0.remove(&server_name).map(|check| check.newcomer)
     }
 
-    /// When [`Self::take_accepted`] will next return a newcomer.
+    /// When [`Self::take_accepted`] will next return a newcomer, or `None` if none is waiting.
     pub(crate) fn next_deadline(&self, links: &Links) -> Option<Instant> {
         let due = |(server_name, check): (&ServerName, &DuplicateCheck)| {
-            if check.is_over(server_name, links) { Instant::now() } else { check.until }
+            if check.is_old_run_dead(server_name, links) { Instant::now() } else { check.deadline }
         };
         self.0.iter().map(due).min()
     }
 }
 
 impl DuplicateCheck {
-    fn is_over(&self, server_name: &ServerName, links: &Links) -> bool {
-        links.run(server_name) != Some(self.old) || self.until <= Instant::now()
+    /// Whether the old run is no longer linked, or its time to answer has passed.
+    fn is_old_run_dead(&self, server_name: &ServerName, links: &Links) -> bool {
+        links.run(server_name) != Some(self.old_run) || self.deadline <= Instant::now()
     }
 }
 
-/// How long an old run with this round trip time has to answer.
+/// How long an old run has to answer. A `round_trip` of zero means that it is unknown.
 fn answer_limit(round_trip: Duration) -> Duration {
     match round_trip {
-        Duration::ZERO => UNKNOWN_LIMIT,
-        known => ANSWER_LIMIT.max(known.saturating_mul(ROUND_TRIPS)),
+        Duration::ZERO => NEW_LINK_ANSWER_LIMIT,
+        known => ANSWER_LIMIT_MIN.max(known.saturating_mul(ANSWER_ROUND_TRIPS)),
     }
 }
 

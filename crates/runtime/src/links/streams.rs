@@ -1,5 +1,9 @@
-//! The tasks of a link: one per outgoing stream, which writes its queue, and one per incoming
-//! stream, which reads as fast as the replica keeps up.
+//! The tasks that move the frames of a link, the connection to another server.
+//!
+//! A link has four streams in each direction, one for each [`Class`] of frames. Each outgoing
+//! stream has a task that writes its send queue. Each incoming stream has a task that passes its
+//! frames to the event loop, and stops reading while the loop's inbox is full. One more task
+//! reports the end of the connection.
 
 use std::sync::Arc;
 
@@ -16,22 +20,23 @@ use crate::inbox::{InboxEvent, InboxSender, Streams};
 use crate::transport::close::{self, CloseReason, PROTOCOL};
 use crate::transport::send_queue::SendQueue;
 
-/// Starts the tasks, which end with the connection. The loss of the link is reported after all its
-/// input.
+/// Starts the tasks of the link `id`, which end with its connection. `queues` has the send queue of
+/// each outgoing stream, in the order of [`Class::ALL`].
 pub(super) fn start(
     id: LinkId,
     connection: &Connection,
-    ours: LinkStreams,
+    outgoing: LinkStreams,
     queues: &[Arc<SendQueue>; 4],
-    theirs: Streams,
+    incoming: Streams,
     inbox: &InboxSender,
     announcements: &Announcements,
 ) {
-    for ((queue, mut writer), class) in queues.iter().zip(ours.into_writers()).zip(Class::ALL) {
+    for ((queue, mut writer), class) in queues.iter().zip(outgoing.into_writers()).zip(Class::ALL) {
         let queue = queue.clone();
         let inbox = inbox.clone();
         let connection = connection.clone();
         tokio::spawn(async move {
+            // The replica counts each queued frame's cost, roughly its size, until it is written.
             let on_written = |cost| inbox.report_written(Input::Wrote(id, class, cost), cost);
             tokio::select! {
                 () = queue.write(&mut writer, on_written) => {}
@@ -41,7 +46,7 @@ pub(super) fn start(
     }
 
     let mut readers = JoinSet::new();
-    for (_, reader) in theirs {
+    for (_class, reader) in incoming {
         readers.spawn(read(id, reader, connection.clone(), inbox.clone(), announcements.clone()));
     }
 
@@ -51,21 +56,24 @@ pub(super) fn start(
         let error = connection.closed().await;
         // Let the readers pass on their last frames, so that the loss is reported after them.
         while readers.join_next().await.is_some() {}
-        // If the event loop is gone, nobody needs to know.
-        let _ = inbox.send_bounded(InboxEvent::LinkLost(id, CloseReason::of(&error)), 0).await;
+
+        // The event counts as 0 bytes in the inbox. If the event loop is gone, nobody needs it.
+        let lost = InboxEvent::LinkLost(id, CloseReason::of(&error));
+        let _ = inbox.send_bounded(lost, 0).await;
     });
 }
 
-/// Passes the frames of one stream to the replica. The end of the stream or a malformed frame closes the whole link.
+/// Passes the frames of one stream to the replica. The end of the stream, or a malformed frame,
+/// closes the whole link.
 async fn read(
     id: LinkId,
-    mut from: FrameReader<RecvStream>,
+    mut reader: FrameReader<RecvStream>,
     connection: Connection,
     inbox: InboxSender,
     announcements: Announcements,
 ) {
     let reason = loop {
-        let raw = match from.next().await {
+        let raw = match reader.next().await {
             Ok(Some(raw)) => raw,
             Ok(None) => break "a stream of the link ended".to_owned(),
             Err(error) => break error.to_string(),
@@ -75,13 +83,17 @@ async fn read(
         match Frame::decode(raw.kind, &raw.body) {
             Ok(frame) => {
                 let event = InboxEvent::Input(Input::Frame(id, frame));
-                if inbox.send_bounded(event, bytes).await.is_err() {
-                    return;
+                // This fails only if the server is stopping.
+                let Ok(()) = inbox.send_bounded(event, bytes).await else { return };
+            }
+            Err(DecodeError::Unknown(kind)) => {
+                // An announcement is a frame for the server's services, so the replica's decoder
+                // doesn't know its kind.
+                let is_announcement = announcements.receive(id, &raw);
+                if !is_announcement {
+                    tracing::debug!(kind, "skipped an unknown frame");
                 }
             }
-            // The core doesn't know the frames of announcements, so they arrive here as unknown ones.
-            Err(DecodeError::Unknown(_)) if announcements.receive(id, &raw) => {}
-            Err(DecodeError::Unknown(kind)) => tracing::debug!(kind, "skipped an unknown frame"),
             Err(error) => break error.to_string(),
         }
     };
