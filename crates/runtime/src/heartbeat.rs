@@ -1,28 +1,34 @@
-//! The event loop's progress, which the watchdog checks.
+//! Lets the watchdog see whether the event loop is making progress.
+//!
+//! The loop counts a *beat* in its [`Heartbeat`] for each iteration, or *tick*, and records each
+//! [`Activity`] before it begins. The watchdog is a thread in `chatty-services`. If the count stops
+//! for too long, the watchdog logs the last activity and terminates the process.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::time::Duration;
 
-/// The loop iterates at least this often, even when idle. That is far below the shortest limit of
-/// one second, because an iteration may be late on a busy machine.
+/// The loop iterates at least this often, even when idle. This is far below one second, the
+/// watchdog's shortest limit, because an iteration may be late on a busy machine.
 #[doc(hidden)]
 pub const BEAT_INTERVAL: Duration = Duration::from_millis(250);
 
-macro_rules! stages {
-    ($($name:ident $words:literal,)*) => {
+/// Defines [`Activity`] and [`DESCRIPTIONS`] from one list of variants and their descriptions.
+macro_rules! activities {
+    ($($name:ident $description:literal,)*) => {
         /// What the loop is doing.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         #[repr(u8)]
         pub enum Activity {
-            $(#[doc = $words] $name,)*
+            $(#[doc = $description] $name,)*
         }
 
-        const DESCRIPTIONS: &[&str] = &[$($words,)*];
+        /// The description of each [`Activity`], indexed by its discriminant.
+        const DESCRIPTIONS: &[&str] = &[$($description,)*];
     };
 }
 
-stages! {
+activities! {
     Waiting "waiting for an input",
     LinkUp "input: a link is up",
     LinkDown "input: a link is down",
@@ -54,15 +60,17 @@ pub struct Heartbeat(Arc<State>);
 
 #[derive(Debug)]
 struct State {
+    /// The number of iterations so far.
     beats: AtomicU64,
-    doing: AtomicU8,
+    /// The discriminant of the current [`Activity`].
+    activity: AtomicU8,
 }
 
 impl Default for Heartbeat {
     fn default() -> Self {
         Self(Arc::new(State {
             beats: AtomicU64::new(0),
-            doing: AtomicU8::new(Activity::Waiting as u8),
+            activity: AtomicU8::new(Activity::Waiting as u8),
         }))
     }
 }
@@ -75,7 +83,7 @@ impl Heartbeat {
 
     /// Records the loop's current activity.
     pub fn set_activity(&self, activity: Activity) {
-        self.0.doing.store(activity as u8, Ordering::Relaxed);
+        self.0.activity.store(activity as u8, Ordering::Relaxed);
     }
 
     /// The number of iterations so far.
@@ -87,7 +95,7 @@ impl Heartbeat {
     /// The current activity, in words.
     #[doc(hidden)]
     pub fn description(&self) -> &'static str {
-        let doing = usize::from(self.0.doing.load(Ordering::Relaxed));
-        DESCRIPTIONS.get(doing).copied().unwrap_or("something unknown")
+        let index = usize::from(self.0.activity.load(Ordering::Relaxed));
+        DESCRIPTIONS.get(index).copied().unwrap_or("something unknown")
     }
 }

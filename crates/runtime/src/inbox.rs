@@ -1,10 +1,15 @@
-//! The inbox of the task that owns the replica. Other tasks depend on this module rather than on
-//! the driver.
+//! The inbox of the event loop, the one task that owns the replica. Every other task reaches the
+//! replica through an [`InboxSender`], and so needs nothing from the `driver` module.
 //!
-//! Results of the replica's own work (writes, reads, sent bytes) use unbounded channels, since the
-//! work bounds their number. Network input uses a channel that is bounded in count and bytes. That
-//! applies backpressure: a reader that waits there stops reading, and QUIC's flow control stops the
-//! sender.
+//! The inbox has three channels:
+//!
+//! - `internal` has what comes from inside the server, such as the results of disk reads and
+//!   writes, and calls from other tasks. It is unbounded, because the work that causes its events
+//!   bounds their number. The loop takes these events before external ones.
+//! - `external` has input from peers and clients, and is bounded in count and in bytes. A task that
+//!   waits to send there stops reading its stream, and flow control then stops the remote sender.
+//! - `reports` says that a few queued bytes were sent to a peer or a client. These reports are not
+//!   urgent, so they don't wake the loop. They wait for its next iteration, or *tick*.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -25,54 +30,59 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use crate::transport::close::CloseReason;
 use crate::transport::session_queue::SessionQueue;
 
-/// The most frames and requests that wait here.
-const WAITING: usize = 1024;
-/// The most bytes they take together. A single frame is always shorter.
-const WAITING_BYTES: u32 = 8 * 1024 * 1024;
-/// A write of fewer bytes has emptied a short queue, so no backpressure depends on its report.
+/// The maximum number of events in the `external` channel.
+const EXTERNAL_EVENTS_MAX: usize = 1024;
+/// The maximum total size of those events. A single frame is always smaller.
+const EXTERNAL_BYTES_MAX: u32 = 8 * 1024 * 1024;
+/// A network write of fewer bytes is *small*. It has emptied a short send queue, so the replica is
+/// not holding back output until it hears of the write.
 const SMALL_WRITE_BYTES: usize = 2048;
 
-/// An event for the driver.
+/// Something for the event loop to handle.
 pub enum InboxEvent {
-    /// For the replica.
+    /// An input that is passed on to the replica.
     Input(Input),
     /// A connection to another server has completed the handshake.
     LinkReady(Box<PendingLink>),
-    /// A link's connection ended, and everything that came on it is in the inbox.
+    /// A link's connection has ended. All frames that came on it precede this event.
     LinkLost(LinkId, CloseReason),
     /// A client opened a session. Its output goes into this queue.
     SessionUp(SessionId, SessionQueue, ClientSource),
-    /// The kernel reported this address as unreachable.
+    /// The kernel reported this address as unreachable, so a peer there may have crashed.
     Hint(SocketAddr),
-    /// A query or an operator's command.
+    /// Another task's call to the replica, or an operator's command.
     Request(ReplicaRequest),
     /// The operator wants the server to stop.
     Stop,
     /// Part of the database is unreadable, for this reason.
     Damaged(String),
-    /// The writer thread found damage and has closed the database.
+    /// The writer thread found this damage, and has closed the database.
     WriterEnded(String),
-    /// The server cannot go on.
+    /// The server cannot go on, for this reason.
     Fatal(String),
 }
 
-/// A connection on which both sides have exchanged hellos.
+/// A connection to another server that may become the link to it. Both sides have sent their
+/// *hello*, the first frame, in which a server describes itself.
 pub struct PendingLink {
     pub(crate) peer: Peer,
+    /// What the peer's hello says about the cluster's members.
     pub(crate) greeting: Greeting,
+    /// The retention and the guest policy from the peer's hello.
     pub(crate) settings: Settings,
+    /// The server that opened the connection: this one or the peer.
     pub(crate) dialled_by: ServerId,
     pub(crate) connection: Connection,
-    /// The outgoing streams.
+    /// The streams on which this server sends.
     pub(crate) outgoing: LinkStreams,
-    /// The incoming streams.
+    /// The streams on which the peer sends.
     pub(crate) incoming: Streams,
 }
 
-/// The other side's streams, each with its class.
+/// The streams on which a peer sends, each with the class of frames that it carries.
 pub(crate) type Streams = Vec<(Class, FrameReader<RecvStream>)>;
 
-/// A request to the replica from the operator or from an HTTP route.
+/// A request to the replica from the operator or from another task.
 pub enum ReplicaRequest {
     /// Stop accepting clients, and redirect the connected ones.
     Drain,
@@ -82,6 +92,7 @@ pub enum ReplicaRequest {
     Call(ReplicaCall),
 }
 
+/// A function that runs in the event loop, with the replica and the current time.
 type ReplicaCall = Box<dyn FnOnce(&mut Replica, Now) + Send>;
 
 /// What a server has on disk at one moment.
@@ -89,11 +100,12 @@ type ReplicaCall = Box<dyn FnOnce(&mut Replica, Now) + Send>;
 pub struct DiskSnapshot {
     /// The length of each log.
     pub vector: Arc<Vector>,
-    /// The identity that holds each server name.
+    /// For each server name, the disk that currently holds it.
     pub holders: Vec<NameHolder>,
 }
 
 impl DiskSnapshot {
+    /// Takes a snapshot of what the replica has on disk now.
     pub fn of(replica: &Replica) -> Self {
         Self {
             vector: replica.durable().clone(),
@@ -102,10 +114,12 @@ impl DiskSnapshot {
     }
 }
 
-/// An event from the network, which holds part of the byte budget until it is handled.
+/// An event in the `external` channel.
 pub(crate) struct ExternalEvent {
     pub(crate) event: InboxEvent,
+    /// The encoded size of the event's frame or request, or 0 if it has none.
     pub(crate) bytes: usize,
+    /// The event's share of the byte budget, which is returned when the loop takes the event.
     _budget: Option<OwnedSemaphorePermit>,
 }
 
@@ -115,22 +129,23 @@ pub struct InboxSender {
     internal: mpsc::UnboundedSender<InboxEvent>,
     reports: mpsc::UnboundedSender<Input>,
     external: mpsc::Sender<ExternalEvent>,
+    /// Has one permit for each further byte that fits into the `external` channel.
     budget: Arc<Semaphore>,
 }
 
-/// The replica's task has exited because the server is stopping.
+/// The error that the event loop has ended, because the server is stopping.
 #[derive(Debug)]
 pub struct InboxClosed;
 
 impl InboxSender {
-    /// Sends without waiting. Use it for results of the replica's own work.
+    /// Sends an event on the `internal` channel, without waiting. Don't use it for network input.
     pub fn send(&self, event: InboxEvent) {
-        // If the task is gone, nobody needs the result.
+        // If the event loop is gone, nobody needs the event.
         let _ = self.internal.send(event);
     }
 
-    /// Reports that this many bytes of a queue were written. A small write does not wake the
-    /// replica, which would cost a tick for each delivery. It is handled first in the next tick.
+    /// Sends a `report` that this many `bytes` were written to a peer or a client. The report of a
+    /// small write waits for the next tick, because otherwise each delivery would cost a tick.
     pub(crate) fn report_written(&self, report: Input, bytes: usize) {
         if bytes < SMALL_WRITE_BYTES {
             let _ = self.reports.send(report);
@@ -139,16 +154,19 @@ impl InboxSender {
         }
     }
 
-    /// Runs a short function in the replica's task, with the host's clocks. Returns `None` if the
-    /// server is stopping.
+    /// Runs a short function in the event loop, with the replica and the current time, and returns
+    /// its result. Returns `None` if the server is stopping.
     pub async fn request<T: Send + 'static>(
         &self,
         call: impl FnOnce(&mut Replica, Now) -> T + Send + 'static,
     ) -> Option<T> {
-        let (answer, answered) = oneshot::channel();
-        // The requester may be gone.
-        self.submit(move |replica, now| drop(answer.send(call(replica, now))));
-        answered.await.ok()
+        let (sender, receiver) = oneshot::channel();
+        self.submit(move |replica, now| {
+            let result = call(replica, now);
+            // The requester may be gone.
+            let _ = sender.send(result);
+        });
+        receiver.await.ok()
     }
 
     /// Like [`Self::request`], without waiting. Calls run in the order in which they were made.
@@ -156,14 +174,16 @@ impl InboxSender {
         self.send(InboxEvent::Request(ReplicaRequest::Call(Box::new(call))));
     }
 
-    /// Sends network input, waiting while the inbox is full. Preserves each sender's order.
+    /// Sends network input on the `external` channel, and waits while that is full. `bytes` is the
+    /// input's size. Each task's events stay in order.
     pub(crate) async fn send_bounded(
         &self,
         event: InboxEvent,
         bytes: usize,
     ) -> Result<(), InboxClosed> {
-        let wanted = u32::try_from(bytes).unwrap_or(u32::MAX).min(WAITING_BYTES);
-        let budget = self.budget.clone().acquire_many_owned(wanted).await.ok();
+        // Asking for more than the whole budget would wait for ever.
+        let permits = u32::try_from(bytes).unwrap_or(u32::MAX).min(EXTERNAL_BYTES_MAX);
+        let budget = self.budget.clone().acquire_many_owned(permits).await.ok();
         self.external
             .send(ExternalEvent { event, bytes, _budget: budget })
             .await
@@ -171,7 +191,7 @@ impl InboxSender {
     }
 }
 
-/// The receiving side, owned by the replica's task.
+/// The receiving side of the inbox, which the event loop owns.
 pub struct Inbox {
     internal: mpsc::UnboundedReceiver<InboxEvent>,
     reports: mpsc::UnboundedReceiver<Input>,
@@ -180,23 +200,28 @@ pub struct Inbox {
 
 /// Creates an inbox.
 pub fn inbox() -> (InboxSender, Inbox) {
-    let (internal, inner_end) = mpsc::unbounded_channel();
-    let (reports, reports_end) = mpsc::unbounded_channel();
-    let (external, outer_end) = mpsc::channel(WAITING);
-    let budget = Arc::new(Semaphore::new(WAITING_BYTES as usize));
+    let (internal, internal_receiver) = mpsc::unbounded_channel();
+    let (reports, reports_receiver) = mpsc::unbounded_channel();
+    let (external, external_receiver) = mpsc::channel(EXTERNAL_EVENTS_MAX);
+    let budget = Arc::new(Semaphore::new(EXTERNAL_BYTES_MAX as usize));
     (
         InboxSender { internal, reports, external, budget },
-        Inbox { internal: inner_end, reports: reports_end, external: outer_end },
+        Inbox {
+            internal: internal_receiver,
+            reports: reports_receiver,
+            external: external_receiver,
+        },
     )
 }
 
 impl Inbox {
-    /// Waits for the next event and returns it with its size. Cancel safe.
+    /// Waits for the next event, and returns it with its size in bytes. An internal event has size
+    /// 0. This is cancel safe.
     pub(crate) async fn next(&mut self) -> (InboxEvent, usize) {
         tokio::select! { biased;
             Some(event) = self.internal.recv() => (event, 0),
-            Some(outside) = self.external.recv() => (outside.event, outside.bytes),
-            // The task holds a sender itself, so the channels never close.
+            Some(input) = self.external.recv() => (input.event, input.bytes),
+            // The event loop holds a sender itself, so the channels never close.
             else => std::future::pending().await,
         }
     }
@@ -206,11 +231,11 @@ impl Inbox {
         self.reports.try_recv().ok()
     }
 
-    /// The next event if there is one already.
+    /// Like [`Self::next`], but returns `None` instead of waiting.
     pub(crate) fn next_ready(&mut self) -> Option<(InboxEvent, usize)> {
         match self.internal.try_recv() {
             Ok(event) => Some((event, 0)),
-            Err(_) => self.external.try_recv().ok().map(|outside| (outside.event, outside.bytes)),
+            Err(_) => self.external.try_recv().ok().map(|input| (input.event, input.bytes)),
         }
     }
 }

@@ -1,12 +1,17 @@
-//! The message path of a chatty server: the I/O around one [`chatty_core`] replica.
+//! The message path of a chatty server: the network and disk I/O around one *replica*, which is
+//! the server's pure state machine from [`chatty_core`].
 //!
-//! One task owns the replica (`driver`). The tasks in `links` and `gateway` talk to other servers
-//! and to clients, and reach it through its `inbox`. [`store`] is its database. `files` stores
-//! attachments and copies them between servers.
+//! One task, the event loop in `driver`, owns the replica. All other tasks reach the replica
+//! through the loop's `inbox`. Those in `links` talk to other servers, and those in `gateway` to
+//! clients. [`store`] is the database. `files` stores attached files and copies them between
+//! servers.
 //!
-//! The `release` profile optimises this crate, so code that few messages pass through belongs in
-//! `chatty-services`. An `async fn` is compiled in the crate that spawns it, so this crate spawns its
-//! own busy tasks. The stable paths of its public items are in `chatty-server`.
+//! Optimising code makes builds slower, so the quick build optimises this crate but not
+//! `chatty-services`. Code that few messages pass through belongs there. An `async fn` is compiled
+//! in the crate that spawns it, so this crate spawns its own busy tasks.
+//!
+//! Other programs should import this crate's public items from `chatty-server`, where their paths
+//! are stable.
 
 // Printing can block, and panics when the output is closed.
 #![warn(clippy::print_stdout, clippy::print_stderr)]
