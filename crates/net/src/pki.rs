@@ -1,11 +1,16 @@
-//! The cluster's certificate authority and the certificates it issues.
+//! The cluster's certificate authority, and the certificates that it issues to servers.
 //!
-//! A cluster has one authority, which is kept on every server or offline. It issues each server a
-//! certificate with two names: a DNS name shared by all servers of the cluster, which TLS
-//! verifies, and a URI `chatty://<cluster>/<slot>/<generation>/<server>`, which identifies the
-//! server (see [`Identity`]). The authority's own certificate has the URI `chatty://<cluster>`.
+//! A cluster has one [`Authority`], whose private key is either on every server or kept offline.
+//! Each server gets a certificate with two names:
 //!
-//! Clients identify a cluster only by the [`Fingerprint`] of its authority.
+//! - A DNS name that all servers of the cluster share. TLS verifies this name.
+//! - The URI `chatty://<cluster ID>/<server name>/<generation>/<server ID>`, which says which
+//!   server it is. [`Identity`] is the parsed form.
+//!
+//! The authority's own certificate has the URI `chatty://<cluster ID>`. A client *pins* the
+//! [`Fingerprint`] of that certificate: it knows only this hash, and trusts no other authority.
+//!
+//! This module creates and parses certificates. `tls.rs` verifies them.
 
 use std::fmt;
 use std::str::FromStr;
@@ -23,11 +28,15 @@ use rustls::pki_types::pem::PemObject;
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-/// The default validity of a server's certificate.
+/// The start of the URI in the certificate of a server or an authority.
+const SCHEME: &str = "chatty://";
+
+/// How long a server's certificate is valid by default: about ten years.
 pub const SERVER_VALIDITY: Duration = Duration::from_hours(3650 * 24);
-/// The validity of a certificate that does not expire.
+/// The lifetime to ask for if a certificate should never expire.
 pub const NO_EXPIRY: Duration = Duration::MAX;
-/// The end of the year 9999 in Unix time, which stands for "no expiry" (RFC 5280, section 4.1.2.5).
+/// The end of the year 9999, as the time since the Unix epoch. In a certificate, this date stands
+/// for "no expiry" (RFC 5280, section 4.1.2.5).
 const LAST_DATE: Duration = Duration::from_secs(253_402_300_799);
 /// Certificates are backdated by this much to allow for clock skew.
 const BACKDATE: Duration = Duration::from_hours(1);
@@ -47,14 +56,14 @@ pub enum PkiError {
     /// The certificate belongs to another key.
     #[error("the key does not match the certificate; use the two files that were created together")]
     KeyMismatch,
-    /// The identity and the authority belong to different clusters.
+    /// The authority was asked to certify a server of another cluster.
     #[error(
         "the authority belongs to cluster {authority} and cannot issue certificates for cluster {asked}"
     )]
     OtherCluster {
         /// The authority's cluster.
         authority: ClusterId,
-        /// The identity's cluster.
+        /// The cluster of the server that was to be certified.
         asked: ClusterId,
     },
     /// The key or certificate could not be made or read.
@@ -101,16 +110,17 @@ impl FromStr for Fingerprint {
     }
 }
 
-/// The identity in a server's certificate.
+/// Says which server a certificate belongs to.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Identity {
-    /// The cluster.
+    /// The cluster that the server belongs to.
     pub cluster: ClusterId,
-    /// The server's name in the configuration.
+    /// The server's name, as in its configuration. A replacement of the server keeps the name.
     pub slot: ServerName,
-    /// How many identities this name had before. The highest generation holds the name.
+    /// Orders the servers that have had this name. A replacement gets a higher generation, and the
+    /// highest generation holds the name.
     pub generation: Generation,
-    /// The ID of the server's data.
+    /// The ID of the server's data directory. A server that is wiped gets a new ID.
     pub server: ServerId,
 }
 
@@ -167,19 +177,21 @@ fn from_unix_seconds(seconds: i64) -> SystemTime {
 }
 
 impl Identity {
-    /// Reads the certificate of a server. This does not verify it: TLS does.
+    /// Reads the identity and the validity period from a server's certificate. This does not verify
+    /// the certificate: TLS does.
     ///
     /// # Errors
-    /// If it is not a certificate, or not one of a chatty server.
+    /// If `der` is not a certificate, or not that of a chatty server.
     pub fn from_certificate(der: &CertificateDer<'_>) -> Result<(Self, Validity), PkiError> {
         let (_, certificate) =
             X509Certificate::from_der(der).map_err(|_| PkiError::NotACertificate)?;
         let not_of_chatty = PkiError::NotOfChatty { expected: "server" };
-        let path = chatty_name(&certificate).ok_or(not_of_chatty.clone())?;
+        let path = chatty_uri_path(&certificate).ok_or(not_of_chatty.clone())?;
         let identity = Self::from_path(path).ok_or(not_of_chatty)?;
         Ok((identity, Validity::in_certificate(&certificate)))
     }
 
+    /// Formats the identity as the URI that a certificate contains.
     fn uri(&self) -> String {
         let Self { cluster, slot: server_name, generation, server } = self;
         format!("{SCHEME}{cluster}/{server_name}/{generation}/{server}")
@@ -194,11 +206,10 @@ impl Identity {
             generation: parts.next()?.parse().ok()?,
             server: parts.next()?.parse().ok()?,
         };
-        parts.next().is_none().then_some(identity)
+        let is_fully_parsed = parts.next().is_none();
+        is_fully_parsed.then_some(identity)
     }
 }
-
-const SCHEME: &str = "chatty://";
 
 /// The DNS name that all servers of a cluster use in TLS.
 pub(crate) fn dns_name(cluster: ClusterId) -> String {
@@ -206,23 +217,25 @@ pub(crate) fn dns_name(cluster: ClusterId) -> String {
 }
 
 /// Returns what follows `chatty://` in a certificate's URI, if it has exactly one such URI.
-fn chatty_name<'a>(certificate: &X509Certificate<'a>) -> Option<&'a str> {
+fn chatty_uri_path<'a>(certificate: &X509Certificate<'a>) -> Option<&'a str> {
     let extension = certificate.subject_alternative_name().ok()??;
     let names = &extension.value.general_names;
-    let mut ours = names.iter().filter_map(|name| match name {
+    let mut paths = names.iter().filter_map(|name| match name {
         GeneralName::URI(uri) => uri.strip_prefix(SCHEME),
         _ => None,
     });
-    let name = ours.next()?;
-    ours.next().is_none().then_some(name)
+
+    let path = paths.next()?;
+    let is_only_path = paths.next().is_none();
+    is_only_path.then_some(path)
 }
 
-/// The cluster of an authority's certificate.
+/// Reads the cluster's ID from an authority's certificate. Fails for any other certificate.
 pub(crate) fn authority_cluster(der: &CertificateDer<'_>) -> Result<ClusterId, PkiError> {
     let (_, certificate) = X509Certificate::from_der(der).map_err(|_| PkiError::NotACertificate)?;
-    chatty_name(&certificate)
+    chatty_uri_path(&certificate)
         .filter(|_| certificate.is_ca())
-        .and_then(|name| name.parse().ok())
+        .and_then(|path| path.parse().ok())
         .ok_or(PkiError::NotOfChatty { expected: "authority" })
 }
 
@@ -244,7 +257,9 @@ impl fmt::Debug for Credentials {
 /// The certificate authority of a cluster, with its private key.
 pub struct Authority {
     cluster: ClusterId,
+    /// The authority's self-signed certificate.
     cert: CertificateDer<'static>,
+    /// The same certificate as PEM text.
     cert_pem: String,
     key: KeyPair,
 }
@@ -262,8 +277,10 @@ impl Authority {
     /// [`PkiError::Library`] if the system has no randomness.
     pub fn generate(cluster: ClusterId) -> Result<Self, PkiError> {
         let key = KeyPair::generate()?;
-        let mut params = params(&format!("chatty cluster {cluster}"), NO_EXPIRY);
-        params.subject_alt_names = vec![uri(&format!("{SCHEME}{cluster}"))?];
+        let mut params = common_params(&format!("chatty cluster {cluster}"), NO_EXPIRY);
+        params.subject_alt_names = vec![uri_alt_name(&format!("{SCHEME}{cluster}"))?];
+
+        // A path length of 0 means that the authority can't issue intermediate authorities.
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let cert = params.self_signed(&key)?;
@@ -288,7 +305,7 @@ impl Authority {
         Ok(Self { cluster, cert_pem: cert_pem.to_owned(), cert, key })
     }
 
-    /// Returns the cluster that it issues certificates for.
+    /// Returns the cluster that this authority issues certificates for.
     pub fn cluster(&self) -> ClusterId {
         self.cluster
     }
@@ -303,7 +320,8 @@ impl Authority {
         self.key.serialize_pem()
     }
 
-    /// Returns the key that signs rosters and join links.
+    /// Derives the key that signs rosters, and the join links with which new servers enter the
+    /// cluster.
     pub fn roster_key(&self) -> RosterKey {
         RosterKey::derive(self.key.serialized_der())
     }
@@ -329,7 +347,7 @@ impl Authority {
     }
 
     /// Issues a new certificate for an existing certificate's key, valid from an hour ago until
-    /// `validity` from now. The private key is not needed.
+    /// `validity` from now. Returns it as PEM. The server's private key is not needed.
     ///
     /// # Errors
     /// [`PkiError::OtherCluster`] if the identity belongs to another cluster, or
@@ -340,13 +358,15 @@ impl Authority {
         old_pem: &str,
         validity: Duration,
     ) -> Result<String, PkiError> {
-        let old = CertificateDer::from_pem_slice(old_pem.as_bytes())
+        let old_der = CertificateDer::from_pem_slice(old_pem.as_bytes())
             .map_err(|_| PkiError::NotACertificate)?;
-        let (_, old) = X509Certificate::from_der(&old).map_err(|_| PkiError::NotACertificate)?;
-        self.certify_key(identity, old.public_key().raw, validity)
+        let (_, old_certificate) =
+            X509Certificate::from_der(&old_der).map_err(|_| PkiError::NotACertificate)?;
+        self.certify_key(identity, old_certificate.public_key().raw, validity)
     }
 
-    /// Issues a certificate for a public key, given as a SubjectPublicKeyInfo in DER.
+    /// Issues a certificate for a public key, given as a SubjectPublicKeyInfo in DER. Returns the
+    /// certificate as PEM.
     ///
     /// # Errors
     /// [`PkiError::OtherCluster`] if the identity belongs to another cluster, or
@@ -360,6 +380,8 @@ impl Authority {
         self.certify(identity, &SubjectPublicKeyInfo::from_der(public_key)?, validity)
     }
 
+    /// Signs a certificate which says that `key` belongs to the server `identity`. Returns it as
+    /// PEM.
     fn certify(
         &self,
         identity: &Identity,
@@ -373,9 +395,10 @@ impl Authority {
             });
         }
 
-        let mut params = params(&format!("chatty server {}", identity.slot), validity);
-        params.subject_alt_names =
-            vec![SanType::DnsName(dns_name(identity.cluster).try_into()?), uri(&identity.uri())?];
+        let mut params = common_params(&format!("chatty server {}", identity.slot), validity);
+        let shared_name = SanType::DnsName(dns_name(identity.cluster).try_into()?);
+        let own_name = uri_alt_name(&identity.uri())?;
+        params.subject_alt_names = vec![shared_name, own_name];
         params.is_ca = IsCa::ExplicitNoCa;
         params.use_authority_key_identifier_extension = true;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
@@ -391,20 +414,22 @@ impl Authority {
 }
 
 /// The parameters that all certificates have: a common name and a validity period.
-fn params(name: &str, validity: Duration) -> CertificateParams {
+fn common_params(common_name: &str, validity: Duration) -> CertificateParams {
     let now = SystemTime::now();
     let mut params = CertificateParams::default();
     params.distinguished_name = DistinguishedName::new();
-    params.distinguished_name.push(DnType::CommonName, name);
+    params.distinguished_name.push(DnType::CommonName, common_name);
 
-    let latest = SystemTime::UNIX_EPOCH + LAST_DATE;
-    let end = now.checked_add(validity).unwrap_or(latest);
+    // `NO_EXPIRY` overflows the addition, and so ends at the last date.
+    let last_date = SystemTime::UNIX_EPOCH + LAST_DATE;
+    let requested_end = now.checked_add(validity).unwrap_or(last_date);
     params.not_before = (now - BACKDATE).into();
-    params.not_after = end.min(latest).into();
+    params.not_after = requested_end.min(last_date).into();
     params
 }
 
-fn uri(text: &str) -> Result<SanType, PkiError> {
+/// Wraps a URI as a subject alternative name of a certificate.
+fn uri_alt_name(text: &str) -> Result<SanType, PkiError> {
     Ok(SanType::URI(text.try_into()?))
 }
 

@@ -1,4 +1,7 @@
-//! Earlier names of the methods that programs can reach through `chatty-client`.
+//! Keeps the former names of renamed methods working.
+//!
+//! Other programs can reach these methods through the released API of `chatty-client`, so the names
+//! can't be removed. Each method only calls its successor, and is hidden from the documentation.
 
 use std::net::SocketAddr;
 use std::time::{Duration, SystemTime};

@@ -1,9 +1,14 @@
-//! TLS 1.3 configuration for peer and client connections. Certificates are verified in
-//! `tls/verify.rs`.
+//! Builds the TLS 1.3 configurations of servers ([`ServerTls`]) and of clients ([`Trust`]).
+//! `pki.rs` issues the certificates, and `tls/verify.rs` verifies them.
 //!
-//! A server accepts all protocols with one configuration. That configuration makes the dialling side's certificate
-//! optional, because chat clients have none. TLS still rejects a certificate from a foreign authority. After the
-//! handshake, the endpoint checks that a peer which uses the server protocol has presented a certificate.
+//! To *dial* is to open a connection. The dialling side chooses one of four application protocols
+//! in the handshake (ALPN): that of a link between servers, of a chat client, of a file transfer,
+//! or of *enrolment*, by which a machine becomes a server of the cluster.
+//!
+//! A server accepts all four with one configuration. It makes the dialling side's certificate
+//! optional, because chat clients have none, but still rejects one from a foreign authority. After
+//! the handshake, the endpoint checks that a peer which chose the server protocol has presented a
+//! certificate.
 //!
 //! 0-RTT is disabled, because its data can be replayed.
 
@@ -36,13 +41,15 @@ use verify::{PeerVerifier, PinnedVerifier, verify_leaf};
 pub(crate) const ALPN_SERVER: &[u8] = b"chatty-s/1";
 /// The protocol from a client to a server; only the server presents a certificate.
 pub(crate) const ALPN_CLIENT: &[u8] = b"chatty-c/1";
-/// The protocol from a machine that wants to become a server; only the server presents a certificate.
+/// The protocol from a machine that wants to become a server; only the server presents a
+/// certificate.
 pub(crate) const ALPN_ENROLMENT: &[u8] = b"chatty-j/1";
-/// The protocol that transfers files. The requester authenticates with a ticket.
+/// The protocol that transfers files. The requester authenticates with a signed file ticket.
 pub(crate) const ALPN_TRANSFER: &[u8] = b"chatty-f/1";
 
-/// The placeholder server name that a client sends, since it only knows a fingerprint. The
-/// certificate is verified against the name of the authority's own cluster.
+/// The placeholder that a client sends as the server's name. The client doesn't know the real name,
+/// only the authority's fingerprint. Its verifier ignores the placeholder, and derives the real
+/// name from the authority's certificate.
 pub(crate) const ANY_SERVER: &str = "server.chatty";
 
 /// Why a server's certificate and key cannot be used. Nothing was changed.
@@ -80,7 +87,7 @@ pub enum CredentialsError {
     /// The certificate belongs to another key.
     #[error("the key does not match the certificate; use the two files that were created together")]
     KeyMismatch,
-    /// The TLS library refuses them for another reason.
+    /// The TLS library refuses the certificate or the key for another reason.
     #[error("TLS: {0}")]
     Tls(Error),
 }
@@ -88,7 +95,9 @@ pub enum CredentialsError {
 /// The verified TLS configuration of a server endpoint.
 pub(crate) struct ServerTls {
     pub(crate) cluster: ClusterId,
+    /// The identity in this server's certificate.
     pub(crate) identity: Identity,
+    /// The validity period of this server's certificate.
     pub(crate) validity: Validity,
     /// For incoming connections of all protocols.
     pub(crate) accept: Arc<QuicServerConfig>,
@@ -108,6 +117,7 @@ impl ServerTls {
         credentials: &Credentials,
         authority_pem: &str,
     ) -> Result<Self, CredentialsError> {
+        // The *leaf* of a chain is the server's own certificate.
         let leaf = CertificateDer::from_pem_slice(credentials.cert_pem.as_bytes())
             .map_err(|_| PkiError::NotACertificate)?;
         let (identity, validity) = Identity::from_certificate(&leaf)?;
@@ -116,9 +126,10 @@ impl ServerTls {
         let server_name = ServerName::try_from(name.clone())
             .map_err(|_| PkiError::NotOfChatty { expected: "server" })?;
 
-        // Verify at a time within the certificate's validity, whatever the clock says. A server with a wrong clock
-        // then still starts, but accepts no writes: see `check_validity`.
-        verify_leaf(&leaf, &roots, &server_name, unix(validity.not_after())).map_err(leaf_error)?;
+        // Verify at a time when the certificate is valid, whatever the clock says, so that a server
+        // with a wrong clock can start. `check_validity` is the separate check against the clock.
+        let valid_time = unix_time(validity.not_after());
+        verify_leaf(&leaf, &roots, &server_name, valid_time).map_err(own_certificate_error)?;
 
         let key = PrivateKeyDer::from_pem_slice(credentials.key_pem.as_bytes())
             .map_err(|_| CredentialsError::UnreadableKey)?;
@@ -143,26 +154,28 @@ impl ServerTls {
 /// # Errors
 /// [`CredentialsError::Expired`], [`CredentialsError::NotYetValid`].
 pub fn check_validity(validity: Validity, now: SystemTime) -> Result<(), CredentialsError> {
-    let now = unix(now);
-    if now < unix(validity.not_before()) {
+    let now = unix_time(now);
+    if now < unix_time(validity.not_before()) {
         Err(CredentialsError::NotYetValid)
-    } else if now > unix(validity.not_after()) {
+    } else if now > unix_time(validity.not_after()) {
         Err(CredentialsError::Expired { validity })
     } else {
         Ok(())
     }
 }
 
-fn unix(time: SystemTime) -> UnixTime {
+/// Converts a time to the TLS library's type, which has whole seconds since 1970.
+fn unix_time(time: SystemTime) -> UnixTime {
     UnixTime::since_unix_epoch(time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default())
 }
 
+/// The implementation of the cryptography that all configurations use.
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// Parses the authorities in `pem`, which must all belong to `cluster`. Returns them as certificates to present, and as
-/// roots to trust.
+/// Parses the authorities in `pem`, which must all belong to `cluster`. Returns them as
+/// certificates to present, and as roots to trust.
 fn read_authorities(
     pem: &str,
     cluster: ClusterId,
@@ -186,7 +199,7 @@ fn read_authorities(
 }
 
 /// Translates a failure to verify this server's own certificate.
-fn leaf_error(error: Error) -> CredentialsError {
+fn own_certificate_error(error: Error) -> CredentialsError {
     match error {
         Error::InvalidCertificate(
             CertificateError::UnknownIssuer | CertificateError::BadSignature,
@@ -212,11 +225,11 @@ fn accept_config(
     certified: &Arc<CertifiedKey>,
     roots: &Arc<RootCertStore>,
 ) -> Result<Arc<QuicServerConfig>, CredentialsError> {
-    let inner = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider())
+    let standard = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider())
         .allow_unauthenticated()
         .build()
         .map_err(|error| CredentialsError::Tls(Error::General(error.to_string())))?;
-    let verifier = Arc::new(PeerVerifier { inner, own: own_validity(certified)? });
+    let verifier = Arc::new(PeerVerifier { standard, own_validity: own_validity(certified)? });
 
     let mut tls = ServerConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&TLS13])
@@ -225,20 +238,22 @@ fn accept_config(
         .with_cert_resolver(Arc::new(SingleCertAndKey::from(certified.clone())));
     tls.alpn_protocols =
         [ALPN_SERVER, ALPN_CLIENT, ALPN_ENROLMENT, ALPN_TRANSFER].map(<[u8]>::to_vec).into();
-    QuicServerConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)
+    QuicServerConfig::try_from(tls).map(Arc::new).map_err(cipher_suite_error)
 }
 
-/// The configuration with which a server dials another one for the protocol `alpn`, presenting its own certificate.
+/// The configuration with which a server dials another one for the protocol `alpn`, presenting its
+/// own certificate.
 fn dial_config(
     certified: &Arc<CertifiedKey>,
     roots: &Arc<RootCertStore>,
     alpn: &[u8],
 ) -> Result<Arc<QuicClientConfig>, CredentialsError> {
-    let inner = WebPkiServerVerifier::builder_with_provider(roots.clone(), provider())
+    let standard = WebPkiServerVerifier::builder_with_provider(roots.clone(), provider())
         .build()
         .map_err(|error| CredentialsError::Tls(Error::General(error.to_string())))?;
-    let verifier = Arc::new(PeerVerifier { inner, own: own_validity(certified)? });
+    let verifier = Arc::new(PeerVerifier { standard, own_validity: own_validity(certified)? });
 
+    // rustls calls every custom verifier `dangerous`. This one only adjusts the time of the check.
     let mut tls = client_builder()
         .map_err(CredentialsError::Tls)?
         .dangerous()
@@ -248,25 +263,30 @@ fn dial_config(
 
     // A resumed handshake presents no certificate, and every link must authenticate afresh.
     tls.resumption = Resumption::disabled();
-    QuicClientConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)
+    QuicClientConfig::try_from(tls).map(Arc::new).map_err(cipher_suite_error)
 }
 
+/// Reads the validity period of this server's certificate, which is the first in its chain.
 fn own_validity(certified: &CertifiedKey) -> Result<Validity, CredentialsError> {
     let leaf = certified.cert.first().ok_or(PkiError::NotACertificate)?;
     Ok(Validity::of(leaf)?)
 }
 
+/// Starts a configuration for the dialling side, which allows only TLS 1.3.
 fn client_builder() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, Error> {
     ClientConfig::builder_with_provider(provider()).with_protocol_versions(&[&TLS13])
 }
 
-fn no_initial_suite(error: quinn::crypto::rustls::NoInitialCipherSuite) -> CredentialsError {
+/// Translates QUIC's error that a TLS configuration lacks the cipher suite for initial packets.
+fn cipher_suite_error(error: quinn::crypto::rustls::NoInitialCipherSuite) -> CredentialsError {
     CredentialsError::Tls(Error::General(error.to_string()))
 }
 
-/// The servers that a client trusts: those that present the authority with this fingerprint and a
-/// certificate issued by it. Reuse it between dials, because it caches the sessions that speed up
-/// the next handshake.
+/// A client's TLS configuration, which says which servers it trusts and which protocol it speaks.
+///
+/// A trusted server presents the authority's certificate with the pinned fingerprint, and its own
+/// certificate from that authority. Reuse a `Trust` between dials, because it caches the TLS
+/// sessions that speed up the next handshake.
 #[derive(Clone)]
 pub struct Trust {
     fingerprint: Fingerprint,
@@ -274,7 +294,7 @@ pub struct Trust {
     pub(crate) dial: Arc<QuicClientConfig>,
     /// The configuration for TCP.
     pub(crate) tcp: Arc<ClientConfig>,
-    /// Whether connections go without frequent keep-alives.
+    /// Whether QUIC connections do without frequent keep-alives: see [`Self::quiet`].
     pub(crate) is_quiet: bool,
 }
 
@@ -285,7 +305,8 @@ impl fmt::Debug for Trust {
 }
 
 impl Trust {
-    /// Trusts only the authority with this fingerprint.
+    /// Creates the configuration of a chat client that trusts only the authority with this
+    /// fingerprint.
     ///
     /// # Errors
     /// [`CredentialsError::Tls`] if the TLS library was built without TLS 1.3.
@@ -301,8 +322,9 @@ impl Trust {
         Self::for_protocol(PinnedVerifier::new(fingerprint), ALPN_ENROLMENT)
     }
 
-    /// Like [`Self::for_enrolment`], but it accepts expired certificates. The caller must identify
-    /// such a server in another way.
+    /// Like [`Self::for_enrolment`], but also accepts an expired certificate. The caller must
+    /// identify such a server in another way. This is for `chatty-server adopt`, which gives a
+    /// roster to a cluster that has a fixed list of servers.
     ///
     /// # Errors
     /// As for [`Self::pinned`].
@@ -313,15 +335,17 @@ impl Trust {
         )
     }
 
-    /// Like [`Self::for_enrolment`], but it accepts any server. The caller must make the server prove that it knows a
-    /// shared secret, in a way that is bound to the connection.
+    /// Like [`Self::for_enrolment`], but accepts any certificate. This is for servers that are
+    /// still discovering each other, and so know no authority yet. The caller must make the server
+    /// prove that it knows a shared secret, in a way that is bound to the connection.
     ///
     /// # Errors
     /// As for [`Self::pinned`].
     pub fn for_discovery() -> Result<Self, CredentialsError> {
-        let unused = Fingerprint::of(&CertificateDer::from(Vec::new()));
+        // With `accepts_any`, the verifier never looks at its fingerprint.
+        let placeholder = Fingerprint::of(&CertificateDer::from(Vec::new()));
         Self::for_protocol(
-            PinnedVerifier { accepts_any: true, ..PinnedVerifier::new(unused) },
+            PinnedVerifier { accepts_any: true, ..PinnedVerifier::new(placeholder) },
             ALPN_ENROLMENT,
         )
     }
@@ -334,16 +358,20 @@ impl Trust {
         Self::for_protocol(PinnedVerifier::new(fingerprint), ALPN_TRANSFER)
     }
 
-    /// Makes connections without frequent keep-alives, for a client that may ping rarely.
+    /// Turns off QUIC's frequent keep-alives. This is for a client that may itself ping only
+    /// rarely, to save traffic.
     #[must_use]
     pub fn quiet(self) -> Self {
         Self { is_quiet: true, ..self }
     }
 
+    /// Whether this configuration came from [`Self::for_transfers`].
     pub(crate) fn is_for_transfers(&self) -> bool {
         self.tcp.alpn_protocols == [ALPN_TRANSFER]
     }
 
+    /// Builds the QUIC and TCP configurations of a client that speaks the protocol `alpn`, and
+    /// presents no certificate.
     fn for_protocol(verifier: PinnedVerifier, alpn: &[u8]) -> Result<Self, CredentialsError> {
         let fingerprint = verifier.fingerprint;
         let mut tls = client_builder()
@@ -357,7 +385,7 @@ impl Trust {
         let mut tcp = tls.clone();
         tcp.resumption = Resumption::disabled();
 
-        let dial = QuicClientConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)?;
+        let dial = QuicClientConfig::try_from(tls).map(Arc::new).map_err(cipher_suite_error)?;
         Ok(Self { fingerprint, dial, tcp: Arc::new(tcp), is_quiet: false })
     }
 
@@ -377,7 +405,8 @@ pub(crate) mod tests {
         CertificateDer::from_pem_slice(credentials.cert_pem.as_bytes()).unwrap()
     }
 
-    fn showing(credentials: &Credentials, authority_pem: &str) -> Arc<CertifiedKey> {
+    /// The chain of a server's certificate and any authority, with the server's key.
+    fn presented_chain(credentials: &Credentials, authority_pem: &str) -> Arc<CertifiedKey> {
         let authority = CertificateDer::from_pem_slice(authority_pem.as_bytes()).unwrap();
         let key = PrivateKeyDer::from_pem_slice(credentials.key_pem.as_bytes()).unwrap();
         Arc::new(certified_key(vec![leaf(credentials), authority], key).unwrap())
@@ -389,27 +418,29 @@ pub(crate) mod tests {
         Arc::new(roots)
     }
 
-    /// A server that presents its certificate with an authority that did not sign it.
+    /// An accepting server that presents its certificate with an authority that did not sign it.
     pub(crate) fn accept_showing(
         credentials: &Credentials,
         authority_pem: &str,
     ) -> quinn::ServerConfig {
-        let certified = showing(credentials, authority_pem);
+        let certified = presented_chain(credentials, authority_pem);
         quinn::ServerConfig::with_crypto(accept_config(&certified, &roots(authority_pem)).unwrap())
     }
 
-    /// A server that presents a certificate from an authority other than the one it trusts.
+    /// A dialling server that presents a certificate from an authority other than the one it
+    /// trusts.
     pub(crate) fn dial_as(credentials: &Credentials, trusted_pem: &str) -> Arc<QuicClientConfig> {
-        dial_config(&showing(credentials, trusted_pem), &roots(trusted_pem), ALPN_SERVER).unwrap()
+        dial_config(&presented_chain(credentials, trusted_pem), &roots(trusted_pem), ALPN_SERVER)
+            .unwrap()
     }
 
-    /// A server's side over TCP that offers these protocols.
+    /// A server that accepts TLS over TCP, and offers these application protocols.
     pub(crate) fn over_tcp(
         credentials: &Credentials,
         authority_pem: &str,
         protocols: &[&[u8]],
     ) -> Arc<ServerConfig> {
-        let certified = showing(credentials, authority_pem);
+        let certified = presented_chain(credentials, authority_pem);
         let mut tls = ServerConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&TLS13])
             .unwrap()

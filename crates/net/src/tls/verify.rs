@@ -1,5 +1,15 @@
-//! Verifies that a certificate belongs to a server of the cluster, and chooses the time at which to
-//! check its validity.
+//! Verifies, during a TLS handshake, that the other side's certificate belongs to a server of the
+//! cluster.
+//!
+//! - Servers check each other with [`PeerVerifier`]. They have the authority's certificate.
+//! - Clients check a server with [`PinnedVerifier`]. They have only the fingerprint (the hash) of
+//!   the authority's certificate, so the server presents that certificate along with its own.
+//!
+//! Both tolerate a wrong clock. They check the validity period at a time that [`verification_time`]
+//! chooses, which is not always the current time.
+//!
+//! In the terms of rustls, the `end_entity` or *leaf* is the server's own certificate, and the
+//! `intermediates` are the others that it presents.
 
 use std::sync::Arc;
 
@@ -16,7 +26,7 @@ use rustls::{
     SignatureScheme,
 };
 
-use super::unix;
+use super::unix_time;
 use crate::pki::{Fingerprint, Validity, authority_cluster, dns_name};
 
 /// Implements handshake signature verification, which is the same for all verifiers.
@@ -46,35 +56,45 @@ macro_rules! verify_signatures {
     };
 }
 
+/// The signature algorithms that are accepted in certificates and handshakes.
 fn algorithms() -> WebPkiSupportedAlgorithms {
     rustls::crypto::ring::default_provider().signature_verification_algorithms
 }
 
-/// Standard verification, at the time chosen by [`verification_time`].
+/// The verifier with which a server checks another server. It passes the certificate to the
+/// standard verifier `V`, with the time that [`verification_time`] chooses.
+///
+/// The dialling server is the TLS client, so this type verifies both client and server
+/// certificates.
 #[derive(Debug)]
 pub(super) struct PeerVerifier<V: ?Sized> {
-    pub(super) inner: Arc<V>,
-    pub(super) own: Validity,
+    pub(super) standard: Arc<V>,
+    /// The validity period of this server's own certificate.
+    pub(super) own_validity: Validity,
 }
 
 impl<V: ?Sized> PeerVerifier<V> {
-    fn at(&self, now: UnixTime, shown: &CertificateDer<'_>) -> UnixTime {
-        // The verification rejects anything that is not a certificate.
-        Validity::of(shown).map_or(now, |other| verification_time(now, Some(self.own), other))
+    /// Chooses the time at which to verify the peer's `certificate`.
+    fn time_for(&self, now: UnixTime, certificate: &CertificateDer<'_>) -> UnixTime {
+        match Validity::of(certificate) {
+            Ok(peer_validity) => verification_time(now, Some(self.own_validity), peer_validity),
+            // The standard verifier rejects a malformed certificate at any time.
+            Err(_) => now,
+        }
     }
 }
 
 impl ClientCertVerifier for PeerVerifier<dyn ClientCertVerifier> {
     fn offer_client_auth(&self) -> bool {
-        self.inner.offer_client_auth()
+        self.standard.offer_client_auth()
     }
 
     fn client_auth_mandatory(&self) -> bool {
-        self.inner.client_auth_mandatory()
+        self.standard.client_auth_mandatory()
     }
 
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
-        self.inner.root_hint_subjects()
+        self.standard.root_hint_subjects()
     }
 
     fn verify_client_cert(
@@ -83,7 +103,8 @@ impl ClientCertVerifier for PeerVerifier<dyn ClientCertVerifier> {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        self.inner.verify_client_cert(end_entity, intermediates, self.at(now, end_entity))
+        let time = self.time_for(now, end_entity);
+        self.standard.verify_client_cert(end_entity, intermediates, time)
     }
 
     verify_signatures!();
@@ -98,18 +119,20 @@ impl ServerCertVerifier for PeerVerifier<WebPkiServerVerifier> {
         ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let now = self.at(now, end_entity);
-        self.inner.verify_server_cert(end_entity, intermediates, name, ocsp_response, now)
+        let time = self.time_for(now, end_entity);
+        self.standard.verify_server_cert(end_entity, intermediates, name, ocsp_response, time)
     }
 
     verify_signatures!();
 }
 
-/// Finds the pinned authority among the certificates shown and verifies the server's against it
-/// alone.
+/// The verifier with which a client checks a server. It looks for the authority with the pinned
+/// fingerprint among the presented certificates, and trusts only that authority.
 #[derive(Debug)]
 pub(super) struct PinnedVerifier {
+    /// The hash of the trusted authority's certificate.
     pub(super) fingerprint: Fingerprint,
+    /// Whether the server's certificate may have expired. All other checks still apply.
     pub(super) accepts_expired: bool,
     /// Whether any certificate will do, because the caller authenticates the server afterwards.
     pub(super) accepts_any: bool,
@@ -136,8 +159,11 @@ impl ServerCertVerifier for PinnedVerifier {
 
         let authority = intermediates
             .iter()
-            .find(|shown| Fingerprint::of(shown) == self.fingerprint)
+            .find(|presented| Fingerprint::of(presented) == self.fingerprint)
             .ok_or(Error::InvalidCertificate(CertificateError::UnknownIssuer))?;
+
+        // The server's certificate must have the DNS name of that authority's cluster. The name
+        // that was dialled is only a placeholder.
         let cluster = authority_cluster(authority)
             .map_err(|_| Error::InvalidCertificate(CertificateError::BadEncoding))?;
         let name = ServerName::try_from(dns_name(cluster))
@@ -147,8 +173,14 @@ impl ServerCertVerifier for PinnedVerifier {
 
         let validity = Validity::of(end_entity)
             .map_err(|_| Error::InvalidCertificate(CertificateError::BadEncoding))?;
-        let now = if self.accepts_expired { now.min(unix(validity.not_after())) } else { now };
-        verify_leaf(end_entity, &roots, &name, verification_time(now, None, validity))?;
+
+        // To accept an expired certificate, pretend that the clock shows its last valid second.
+        let expiry = unix_time(validity.not_after());
+        let clock = if self.accepts_expired { now.min(expiry) } else { now };
+        let own_validity = None; // A client has no certificate.
+        let time = verification_time(clock, own_validity, validity);
+
+        verify_leaf(end_entity, &roots, &name, time)?;
         Ok(ServerCertVerified::assertion())
     }
 
@@ -168,21 +200,27 @@ pub(super) fn verify_leaf(
     verify_server_name(&leaf, name)
 }
 
-/// Chooses the time at which to verify a peer's certificate when the clock reads `now`. `own` is
-/// the validity of this server's certificate; a client has none.
+/// Chooses the time at which to verify a certificate with the validity period `peer`, when the
+/// clock reads `now`. `own` is the period of this server's certificate, or `None` in a client.
 ///
-/// The authority never postdates certificates, so every certificate has become valid, whatever the
-/// clock says. Only a clock can tell whether it has expired. A server whose own certificate appears
-/// expired cannot trust its clock, so it accepts any certificate whose validity overlaps its own.
-/// If its clock is right it gains nothing, since the others reject it. (docs/internals/decisions/0010)
-fn verification_time(now: UnixTime, own: Option<Validity>, other: Validity) -> UnixTime {
-    let begins = unix(other.not_before());
-    let ends = unix(other.not_after());
-    let at = now.max(begins);
-    match own {
-        Some(own) if now > unix(own.not_after()) && ends >= unix(own.not_before()) => at.min(ends),
-        _ => at,
-    }
+/// The result is `now`, except in two cases that suggest a wrong clock:
+///
+/// - The peer's certificate is not valid yet. The authority never issues one with a future start
+///   date, so the certificate is verified at its start.
+/// - This server's own certificate has expired. The server then accepts an expired certificate
+///   whose period overlaps its own, by verifying that at its end. If the clock is right after all,
+///   the peers reject this server anyway.
+///
+/// Decision 0010 in `docs/internals/decisions` has the reasons and the trade-offs.
+fn verification_time(now: UnixTime, own: Option<Validity>, peer: Validity) -> UnixTime {
+    let peer_start = unix_time(peer.not_before());
+    let peer_end = unix_time(peer.not_after());
+    let time = now.max(peer_start);
+
+    let Some(own) = own else { return time };
+    let has_own_expired = now > unix_time(own.not_after());
+    let did_peer_end_before_own_start = peer_end < unix_time(own.not_before());
+    if has_own_expired && !did_peer_end_before_own_start { time.min(peer_end) } else { time }
 }
 
 #[cfg(test)]
@@ -191,25 +229,31 @@ mod tests {
 
     use super::*;
 
-    fn good(begins: u64, ends: u64) -> Validity {
+    /// A validity period, given in Unix seconds.
+    fn period(start: u64, end: u64) -> Validity {
         let at = |seconds| SystemTime::UNIX_EPOCH + std::time::Duration::from_secs(seconds);
-        Validity::new(at(begins), at(ends))
+        Validity::new(at(start), at(end))
     }
 
     #[test]
     fn expired_certificate_is_accepted_only_if_ours_expired_too() {
-        let at = |now: u64, own: Option<Validity>, other: Validity| {
+        let accepts = |now: u64, own: Option<Validity>, peer: Validity| {
             let now = UnixTime::since_unix_epoch(std::time::Duration::from_secs(now));
-            let at = verification_time(now, own, other);
-            at >= unix(other.not_before()) && at <= unix(other.not_after())
+            let time = verification_time(now, own, peer);
+            time >= unix_time(peer.not_before()) && time <= unix_time(peer.not_after())
         };
-        let own = Some(good(100, 200));
-        assert!(at(150, own, good(100, 160)));
-        assert!(!at(170, own, good(100, 160)), "the clock is right: it has ended");
-        assert!(at(900, own, good(150, 250)), "the clock is ahead of both");
-        assert!(!at(900, own, good(10, 99)), "they were never good together");
-        assert!(at(5, own, good(100, 160)) && at(150, own, good(160, 260)), "a clock is behind");
-        assert!(at(5, None, good(100, 160)));
-        assert!(!at(900, None, good(100, 160)), "a client has nothing to doubt its clock by");
+
+        let own = Some(period(100, 200));
+        assert!(accepts(150, own, period(100, 160)));
+        assert!(!accepts(170, own, period(100, 160)), "only the peer's certificate has expired");
+        assert!(accepts(900, own, period(150, 250)), "both have expired, and the periods overlap");
+        assert!(!accepts(900, own, period(10, 99)), "the periods don't overlap");
+        assert!(
+            accepts(5, own, period(100, 160)) && accepts(150, own, period(160, 260)),
+            "a certificate that is not valid yet is accepted"
+        );
+
+        assert!(accepts(5, None, period(100, 160)));
+        assert!(!accepts(900, None, period(100, 160)), "a client rejects an expired certificate");
     }
 }
