@@ -1,5 +1,12 @@
-//! Shares a server's UDP port and its links with calls. QUIC always sets the second bit of its first byte, and STUN,
-//! DTLS and RTP never do (RFC 9443).
+//! Lets voice and video calls use a server's UDP port, and its links to other servers.
+//!
+//! The *media* of a call takes two paths, both of which the crate `chatty-media` uses:
+//!
+//! - Between a participant and a server, it consists of STUN, DTLS and RTP datagrams on the same
+//!   port as QUIC. [`MediaSocket`] sends and receives those. The first byte tells them apart: QUIC
+//!   always sets its second highest bit, and the others never do (RFC 9443).
+//! - Between two servers, it travels on their QUIC connection, the *link*. Video needs extra
+//!   streams there: see [`allow_video_streams`].
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -11,33 +18,35 @@ use crate::unreachable::HintSocket;
 pub use crate::endpoint::DATAGRAM_BUFFER_BYTES;
 pub use crate::unreachable::Datagram;
 
-/// The unidirectional streams that a link's peer can have open, most of them for video.
-const STREAMS_MAX: u32 = 40;
+/// How many unidirectional streams the other server of a link can have open. Most are for video.
+const UNIDIRECTIONAL_STREAMS_MAX: u32 = 40;
 
-/// The side of an endpoint's socket that is not QUIC.
+/// A handle to an endpoint's UDP socket that sends and receives the datagrams that are not QUIC.
 #[derive(Clone, Debug)]
 pub struct MediaSocket(Arc<HintSocket>);
 
 impl crate::Endpoint {
-    /// The side of its socket that is not QUIC.
+    /// Returns a handle through which calls can use this endpoint's UDP socket.
     pub fn media_socket(&self) -> MediaSocket {
         MediaSocket(self.socket())
     }
 }
 
 impl MediaSocket {
-    /// Sets what receives the datagrams. It must not block. Only the first call has an effect.
+    /// Registers the callback that gets each incoming datagram that is not QUIC. The callback must
+    /// not block. Only the first registration has an effect.
     pub fn on_datagram(&self, receive: impl Fn(Datagram) + Send + Sync + 'static) {
         self.0.divert_media(Box::new(receive));
     }
 
-    /// Sends a datagram from this local address, or drops it if the socket's buffer is full.
+    /// Sends a datagram to `to`, or drops it if the socket's buffer is full. `from` is the local
+    /// address to send from. If that is `None`, the system chooses one.
     pub fn send(&self, to: SocketAddr, from: Option<IpAddr>, bytes: &[u8]) {
         let _ = self.0.send_to(to, from, bytes);
     }
 }
 
-/// Lets a link's peer open streams for video.
+/// Raises the stream limit of a link, so that the other server can open streams for video.
 pub fn allow_video_streams(connection: &Connection) {
-    connection.set_max_concurrent_uni_streams(STREAMS_MAX.into());
+    connection.set_max_concurrent_uni_streams(UNIDIRECTIONAL_STREAMS_MAX.into());
 }

@@ -1,5 +1,8 @@
-//! Destinations for frames: a QUIC stream, or a stream that buffers until it is flushed, such as
-//! TLS over TCP.
+//! The streams to which a [`FrameWriter`](crate::FrameWriter) can write its encoded frames.
+//!
+//! [`FrameSink`] hides a difference between two kinds of stream. A QUIC stream sends by itself
+//! whatever is written to it. A stream such as TLS over TCP may keep bytes in a buffer until it is
+//! flushed, so it is wrapped in a [`FlushingSink`].
 
 use std::io;
 use std::pin::Pin;
@@ -8,8 +11,8 @@ use std::task::{Context, Waker};
 use bytes::{Buf as _, Bytes};
 use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 
-/// How much is flushed at once. It is small, so that a long frame shows progress on a slow link:
-/// see [`FlushingSink::chunks_flushed`].
+/// The maximum size of a *chunk*: the bytes that are written between two flushes. It is small, so
+/// that a long frame shows progress on a slow link: see [`FlushingSink::chunks_flushed`].
 const CHUNK_BYTES: usize = 4 << 10;
 
 /// A stream that frames are written to; see [`FrameWriter`](crate::FrameWriter).
@@ -17,8 +20,8 @@ pub trait FrameSink {
     /// Why the stream accepts no more data.
     type Error;
 
-    /// Writes as much as fits and removes it from `bytes`, waiting while nothing fits. Cancel safe
-    /// if the next call gets the same bytes.
+    /// Writes some of `bytes`, and removes what was written from their front. Waits while the
+    /// stream has no room. Cancel safe if the next call gets the same bytes.
     fn write_some(
         &mut self,
         bytes: &mut Bytes,
@@ -34,32 +37,35 @@ impl FrameSink for quinn::SendStream {
     }
 }
 
-/// Adapts any other stream. Bytes count as written once they are flushed.
+/// A [`FrameSink`] for a stream that needs flushing. It writes a chunk of up to 4 KiB at a time,
+/// and the chunk counts as written once it is flushed.
 #[derive(Debug)]
 pub struct FlushingSink<W> {
-    to: W,
-    /// How much of the current chunk is written.
-    written: usize,
+    stream: W,
+    /// How many bytes of the current chunk the stream has taken. If a write is cancelled, the next
+    /// one continues from here.
+    chunk_offset: usize,
     chunks_flushed: u64,
 }
 
 impl<W: AsyncWrite + Unpin> FlushingSink<W> {
     /// Wraps a stream.
-    pub fn new(to: W) -> Self {
-        Self { to, written: 0, chunks_flushed: 0 }
+    pub fn new(stream: W) -> Self {
+        Self { stream, chunk_offset: 0, chunks_flushed: 0 }
     }
 
-    /// Returns the number of chunks that the system has accepted. If a write was blocked, an
-    /// increase shows that the remote side has read data since.
+    /// Returns the number of chunks that the operating system has accepted. If a write was blocked,
+    /// an increase shows that the remote side has read data since.
     pub fn chunks_flushed(&self) -> u64 {
         self.chunks_flushed
     }
 
     /// Shuts down the stream, if that is possible without waiting.
     pub fn shutdown(mut self) {
+        // Poll only once. If the shutdown is not sent, the remote side sees the connection close
+        // instead.
         let mut context = Context::from_waker(Waker::noop());
-        // If this is not sent, the remote side sees the connection close instead.
-        let _ = Pin::new(&mut self.to).poll_shutdown(&mut context);
+        let _ = Pin::new(&mut self.stream).poll_shutdown(&mut context);
     }
 }
 
@@ -67,18 +73,19 @@ impl<W: AsyncWrite + Unpin + Send> FrameSink for FlushingSink<W> {
     type Error = io::Error;
 
     async fn write_some(&mut self, bytes: &mut Bytes) -> io::Result<()> {
-        let piece = bytes.len().min(CHUNK_BYTES);
-        while let Some(rest) = bytes.get(self.written..piece).filter(|rest| !rest.is_empty()) {
-            match self.to.write(rest).await? {
+        let chunk_len = bytes.len().min(CHUNK_BYTES);
+        while self.chunk_offset < chunk_len {
+            let unwritten = &bytes[self.chunk_offset..chunk_len];
+            match self.stream.write(unwritten).await? {
                 0 => return Err(io::ErrorKind::WriteZero.into()),
-                count => self.written += count,
+                count => self.chunk_offset += count,
             }
         }
 
-        self.to.flush().await?;
-        self.written = 0;
+        self.stream.flush().await?;
+        self.chunk_offset = 0;
         self.chunks_flushed += 1;
-        bytes.advance(piece);
+        bytes.advance(chunk_len);
         Ok(())
     }
 }
@@ -93,21 +100,23 @@ mod tests {
 
     #[tokio::test]
     async fn cancelled_flush_sends_each_byte_once() {
-        let (to, from) = duplex(1000);
-        let mut writer = FrameWriter::new(FlushingSink::new(BufWriter::new(to)));
-        let mut reader = FrameReader::new(from);
+        // The pipe holds less than a chunk, so each flush has to wait for the reader.
+        let (write_end, read_end) = duplex(1000);
+        let mut writer = FrameWriter::new(FlushingSink::new(BufWriter::new(write_end)));
+        let mut reader = FrameReader::new(read_end);
         writer.push(7, |body| body.put_bytes(3, 50_000)).unwrap();
 
         let frame = loop {
             tokio::select! { biased;
                 flushed = writer.flush(), if writer.waiting() > 0 => flushed.unwrap(),
                 frame = reader.next() => break frame.unwrap().unwrap(),
-                // Both futures are dropped and restarted.
+                // This cancels the flush and the read, which the loop then restarts.
                 () = tokio::task::yield_now() => {}
             }
         };
 
         assert_eq!((frame.kind, &frame.body[..]), (7, &[3; 50_000][..]));
+        // The frame's length and kind add 5 bytes to its body.
         assert_eq!(writer.sink().chunks_flushed(), 50_005_u64.div_ceil(4096));
     }
 }

@@ -1,8 +1,11 @@
-//! A client's connection to a server over TCP, for networks that block UDP.
+//! Connects a client to a server over TCP and TLS, for networks that block UDP and therefore QUIC.
 //!
-//! The server authenticates as it does over QUIC, and the bytes are those of the client's one QUIC
-//! stream. The caller must make up for what TCP lacks: acknowledgements are not visible, and a dead
-//! server shows up as a closed connection or not at all.
+//! [`dial_name`] opens a connection for a chat session, and [`dial_transfer`] opens one for a file.
+//! The server authenticates as it does over QUIC. The connection then carries the same bytes as a
+//! single QUIC stream would.
+//!
+//! The caller must detect a dead server by itself. Unlike QUIC, TCP doesn't show the caller which
+//! packets were acknowledged, and a dead server shows up as a closed connection or not at all.
 
 use std::io;
 use std::net::SocketAddr;
@@ -22,11 +25,12 @@ use crate::sink::FlushingSink;
 use crate::tls::{ANY_SERVER, Trust};
 use crate::transfer::Requester;
 
-/// The socket's send buffer. It is small, so that a long request shows progress (see
-/// [`FlushingSink::chunks_flushed`]). It allows about 1 Mbit/s at a round trip of 100 ms.
-const SEND_BYTES: usize = 16 << 10;
+/// The size of the send buffer of a chat session's socket. It is small, so that a long request
+/// shows progress (see [`FlushingSink::chunks_flushed`]). It allows about 1 Mbit/s at a round trip
+/// of 100 ms.
+const SEND_BUFFER_BYTES: usize = 16 << 10;
 /// The HTTPS port, which restrictive networks are most likely to allow.
-const HTTPS: u16 = 443;
+const HTTPS_PORT: u16 = 443;
 
 /// The receiving half of a connection.
 pub type Incoming = ReadHalf<TlsStream<TcpStream>>;
@@ -44,23 +48,28 @@ pub enum Port {
 }
 
 impl Port {
-    /// Turns a server's addresses into those to dial at this port.
+    /// Given a server's resolved addresses, returns the addresses to dial for this choice of port.
     fn select(self, addresses: Vec<SocketAddr>) -> Vec<SocketAddr> {
         match self {
             Self::Named => addresses,
             // An address that already has the HTTPS port is covered by `Named`.
             Self::Https => addresses
                 .into_iter()
-                .filter(|address| address.port() != HTTPS)
+                .filter(|address| address.port() != HTTPS_PORT)
                 .filter(|address| !address.ip().to_canonical().is_loopback())
-                .map(|address| SocketAddr::new(address.ip(), HTTPS))
+                .map(|address| SocketAddr::new(address.ip(), HTTPS_PORT))
                 .collect(),
         }
     }
 }
 
-/// Dials a server by host name and port, and at its other advertised addresses. Each address is
-/// tried in turn, as with QUIC.
+/// Connects to a server for a chat session. The addresses are tried in this order, and the first to
+/// answer wins:
+///
+/// - Those of `name`, which is the server's `host:port`. `port` says which port to use for them.
+/// - Those of `others`, which are further `host:port` names that the server has announced.
+///
+/// `trust` says which certificates to accept, and `limit` is the timeout for each address.
 ///
 /// # Errors
 /// See [`DialError`]; nothing is left open.
@@ -76,7 +85,7 @@ pub async fn dial_name(
     Ok((reader, FlushingSink::new(writer)))
 }
 
-/// Like [`dial_name`], for one file transfer. `trust` must be [`Trust::for_transfers`].
+/// Like [`dial_name`], for one file transfer. `trust` must come from [`Trust::for_transfers`].
 ///
 /// # Errors
 /// See [`DialError`]; nothing is left open.
@@ -92,6 +101,7 @@ pub async fn dial_transfer(
     Ok(Requester::new(reader, writer))
 }
 
+/// Returns a TLS stream to the first address that answers. [`dial_name`] explains the parameters.
 async fn dial_stream(
     name: &str,
     port: Port,
@@ -130,15 +140,19 @@ async fn connect(address: SocketAddr, trust: &Trust) -> Result<TlsStream<TcpStre
 
     // Disable Nagle's algorithm, since frames are already batched.
     stream.set_nodelay(true).map_err(dial_error)?;
+
+    // A file transfer keeps the system's send buffer, since a small one limits its speed.
     if !trust.is_for_transfers() {
-        SockRef::from(&stream).set_send_buffer_size(SEND_BYTES).map_err(dial_error)?;
+        SockRef::from(&stream).set_send_buffer_size(SEND_BUFFER_BYTES).map_err(dial_error)?;
     }
 
-    let name = ServerName::try_from(ANY_SERVER)
+    // The client recognises its cluster by a fingerprint, so the name in TLS is a placeholder.
+    let placeholder_name = ServerName::try_from(ANY_SERVER)
         .map_err(|error| DialError::Tcp { address, reason: error.to_string() })?;
-    let connecting = TlsConnector::from(trust.tcp.clone()).connect(name, stream);
-    let stream = connecting.await.map_err(|error| from_tls(address, &error))?;
+    let connecting = TlsConnector::from(trust.tcp.clone()).connect(placeholder_name, stream);
+    let stream = connecting.await.map_err(|error| handshake_error(address, &error))?;
 
+    // The handshake also succeeds if the server selects no application protocol at all.
     let (_, tls) = stream.get_ref();
     let expected_protocol = trust.tcp.alpn_protocols.first().map(Vec::as_slice);
     if tls.alpn_protocol() != expected_protocol {
@@ -148,9 +162,13 @@ async fn connect(address: SocketAddr, trust: &Trust) -> Result<TlsStream<TcpStre
 }
 
 /// Maps a TLS error to the error that a QUIC handshake would report.
-fn from_tls(address: SocketAddr, error: &io::Error) -> DialError {
+fn handshake_error(address: SocketAddr, error: &io::Error) -> DialError {
     let reason = error.to_string();
-    match error.get_ref().and_then(|error| error.downcast_ref::<Error>()) {
+
+    // `tokio_rustls` wraps the TLS library's errors in I/O errors.
+    let tls_error = error.get_ref().and_then(|inner| inner.downcast_ref::<Error>());
+    match tls_error {
+        // The cause is classified by its TLS alert, which is all that QUIC reports.
         Some(Error::InvalidCertificate(cause)) => match AlertDescription::from(cause.clone()) {
             AlertDescription::CertificateExpired => DialError::OutOfTime { address, reason },
             _ => DialError::WrongCluster { address, reason },

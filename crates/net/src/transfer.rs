@@ -1,6 +1,13 @@
-//! Streams that carry the [file transfer protocol](chatty_protocol::wire::transfer), over QUIC or TCP.
+//! Runs the [file transfer protocol](chatty_protocol::wire::transfer) on a QUIC or TCP stream.
 //!
-//! Transfers use their own connections, so that they never share a window or a queue with chat.
+//! One stream transfers one file. The [`Requester`] is a client, or a server that fetches the file
+//! from another. It opens the transfer with a *ticket*, which is a signed permission for that file,
+//! and then uploads or downloads *parts*: the list of hashes, the thumbnail, and the pieces of the
+//! contents. The [`Responder`] is the server. It handles requests in order, so several can be under
+//! way. If it refuses one, it ends the stream.
+//!
+//! Transfers use their own connections, so that they never share a flow control window or a queue
+//! with chat.
 
 use std::io;
 use std::marker::PhantomData;
@@ -18,16 +25,18 @@ use tokio::time::timeout;
 
 use crate::frame::FrameReader;
 
-/// How long a stream may make no progress. A server may first have to fetch a piece, which takes four minutes at 22 kbit/s.
+/// How long a stream may make no progress before it fails. A server may first have to fetch the
+/// requested piece from another server, which takes four minutes at 22 kbit/s.
 pub const STALL_LIMIT: Duration = Duration::from_mins(10);
-/// The time for a refusal to arrive after a write has failed.
+/// How long a refusal gets to reach the requester. The requester waits this long for one after a
+/// failed write, and a side that closes the stream waits this long for the other side.
 const REFUSAL_LIMIT: Duration = Duration::from_secs(1);
 
-/// A stream on which this side sends frames of one family and receives those of another.
+/// One side of a stream, which sends frames of type `Out` and receives frames of type `In`.
 pub struct Channel<Out, In> {
-    from: FrameReader<Box<dyn AsyncRead + Send + Unpin>>,
-    to: Box<dyn AsyncWrite + Send + Unpin>,
-    frames: PhantomData<fn(Out) -> In>,
+    reader: FrameReader<Box<dyn AsyncRead + Send + Unpin>>,
+    writer: Box<dyn AsyncWrite + Send + Unpin>,
+    frame_types: PhantomData<fn(Out) -> In>,
 }
 
 /// The requester's side of a transfer.
@@ -38,7 +47,7 @@ pub type Responder = Channel<TransferResponse, TransferRequest>;
 /// Why a transfer stopped.
 #[derive(Debug, thiserror::Error)]
 pub enum TransferError {
-    /// The server refused it.
+    /// The server refused the transfer.
     #[error("{0}")]
     Refused(TransferRefusal),
     /// The connection failed, or the other side broke the protocol.
@@ -47,19 +56,24 @@ pub enum TransferError {
 }
 
 impl<Out: Wire, In: Wire> Channel<Out, In> {
-    /// Uses the two halves of a stream.
+    /// Creates a channel that reads from the stream half `from`, and writes to the half `to`.
     pub fn new(
         from: impl AsyncRead + Send + Unpin + 'static,
         to: impl AsyncWrite + Send + Unpin + 'static,
     ) -> Self {
-        Self { from: FrameReader::new(Box::new(from)), to: Box::new(to), frames: PhantomData }
+        Self {
+            reader: FrameReader::new(Box::new(from)),
+            writer: Box::new(to),
+            frame_types: PhantomData,
+        }
     }
 
-    /// Sends a frame. It is not cancel safe.
+    /// Sends a frame. Not cancel safe, because half a frame may have been written.
     ///
     /// # Errors
     /// The stream failed or stalled.
     pub async fn send(&mut self, frame: &Out) -> io::Result<()> {
+        // A frame consists of its length, its kind and its body. The length is filled in last.
         let mut bytes = vec![0; LENGTH_BYTES];
         bytes.push(frame.kind());
         frame.encode_body(&mut bytes);
@@ -67,13 +81,15 @@ impl<Out: Wire, In: Wire> Channel<Out, In> {
             length_prefix(bytes.len() - LENGTH_BYTES).ok_or(io::ErrorKind::InvalidInput)?;
         bytes[..LENGTH_BYTES].copy_from_slice(&prefix);
 
-        let mut rest = bytes.as_slice();
-        while !rest.is_empty() {
-            if timeout(STALL_LIMIT, self.to.write_buf(&mut rest)).await?? == 0 {
+        // Each write has its own timeout, so a slow stream fails only if it stalls.
+        let mut unwritten = bytes.as_slice();
+        while !unwritten.is_empty() {
+            let written = timeout(STALL_LIMIT, self.writer.write_buf(&mut unwritten)).await??;
+            if written == 0 {
                 return Err(io::ErrorKind::WriteZero.into());
             }
         }
-        timeout(STALL_LIMIT, self.to.flush()).await?
+        timeout(STALL_LIMIT, self.writer.flush()).await?
     }
 
     /// Receives a frame. Cancel safe.
@@ -81,14 +97,17 @@ impl<Out: Wire, In: Wire> Channel<Out, In> {
     /// # Errors
     /// The stream failed, stalled or ended, or the frame is malformed.
     pub async fn receive(&mut self) -> io::Result<In> {
-        let frame = loop {
-            let buffered = self.from.buffered();
-            match timeout(STALL_LIMIT, self.from.next()).await {
-                Err(_) if self.from.buffered() > buffered => {}
-                read => break read?.map_err(io::Error::other)?,
+        let frame_or_end = loop {
+            let buffered_before = self.reader.buffered();
+            match timeout(STALL_LIMIT, self.reader.next()).await {
+                Ok(result) => break result.map_err(io::Error::other)?,
+                // More of the frame has arrived, so the stream is slow but has not stalled.
+                Err(_) if self.reader.buffered() > buffered_before => {}
+                Err(timed_out) => return Err(timed_out.into()),
             }
         };
-        let frame = frame.ok_or(io::ErrorKind::UnexpectedEof)?;
+
+        let frame = frame_or_end.ok_or(io::ErrorKind::UnexpectedEof)?;
         In::decode(frame.kind, &frame.body).map_err(io::Error::other)
     }
 
@@ -96,8 +115,8 @@ impl<Out: Wire, In: Wire> Channel<Out, In> {
     /// would cause a reset that could destroy the last frame.
     pub async fn close(mut self) {
         let drain = async {
-            if self.to.shutdown().await.is_ok() {
-                while let Ok(Some(_)) = self.from.next().await {}
+            if self.writer.shutdown().await.is_ok() {
+                while let Ok(Some(_)) = self.reader.next().await {}
             }
         };
         // The other side may be gone.
@@ -115,7 +134,8 @@ impl Requester {
         Ok(Self::new(from, to))
     }
 
-    /// Presents the ticket, which must be the first request.
+    /// Presents the ticket, and returns what the server has of the file. This must be the first
+    /// request.
     ///
     /// # Errors
     /// See [`TransferError`].
@@ -124,7 +144,8 @@ impl Requester {
         self.next_status().await
     }
 
-    /// Sends a part, without waiting for the server. A later call reports a refusal.
+    /// Uploads a part, without waiting for the server. If the server refuses the part, a later call
+    /// returns that error.
     ///
     /// # Errors
     /// See [`TransferError`].
@@ -132,7 +153,8 @@ impl Requester {
         self.request(&TransferRequest::Put(PartData { part, bytes })).await
     }
 
-    /// Asks for the status after all earlier requests. See [`TransferRequest::Poll`].
+    /// Returns what the server has of the file once it has handled all earlier requests. See
+    /// [`TransferRequest::Poll`].
     ///
     /// # Errors
     /// See [`TransferError`].
@@ -149,7 +171,8 @@ impl Requester {
         self.request(&TransferRequest::Poll(())).await
     }
 
-    /// Requests a part, which [`Self::next_part`] returns. Request a few ahead to fill the path.
+    /// Requests a part, which [`Self::next_part`] returns. Request a few parts ahead, so that the
+    /// connection is never idle.
     ///
     /// # Errors
     /// See [`TransferError`].
@@ -157,14 +180,14 @@ impl Requester {
         self.request(&TransferRequest::Get(part)).await
     }
 
-    /// Receives the oldest requested part. The caller must verify it.
+    /// Receives the oldest requested part. The caller must verify it against its hash.
     ///
     /// # Errors
     /// See [`TransferError`].
     pub async fn next_part(&mut self) -> Result<PartData, TransferError> {
         match self.receive().await? {
             TransferResponse::Data(data) => Ok(data),
-            other => Err(unexpected(other)),
+            other => Err(unexpected_response(other)),
         }
     }
 
@@ -175,20 +198,25 @@ impl Requester {
     pub async fn next_status(&mut self) -> Result<TransferStatus, TransferError> {
         match self.receive().await? {
             TransferResponse::Status(status) => Ok(status),
-            other => Err(unexpected(other)),
+            other => Err(unexpected_response(other)),
         }
     }
 
+    /// Sends a request, without waiting for its response.
     async fn request(&mut self, request: &TransferRequest) -> Result<(), TransferError> {
-        let Err(error) = self.send(request).await else { return Ok(()) };
+        let Err(send_error) = self.send(request).await else { return Ok(()) };
+
+        // The server may have closed the stream because it refused an earlier request. That refusal
+        // is then the more useful error.
         match timeout(REFUSAL_LIMIT, self.receive()).await {
             Ok(Ok(TransferResponse::Refused(refusal))) => Err(TransferError::Refused(refusal)),
-            _ => Err(error.into()),
+            _ => Err(send_error.into()),
         }
     }
 }
 
-fn unexpected(response: TransferResponse) -> TransferError {
+/// The error for a response that is not of the awaited kind.
+fn unexpected_response(response: TransferResponse) -> TransferError {
     match response {
         TransferResponse::Refused(refusal) => TransferError::Refused(refusal),
         _ => io::Error::other("the server sent an unexpected frame").into(),

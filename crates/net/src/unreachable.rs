@@ -1,15 +1,18 @@
-//! The UDP socket under a QUIC endpoint. It reports hints that a server has died, and separates the
-//! media of calls from QUIC's packets.
+//! The UDP socket under a QUIC endpoint (`HintSocket`). It has two jobs besides carrying QUIC.
 //!
-//! When nothing listens on a port, that machine's kernel answers a datagram with ICMP "port
-//! unreachable". This *hint* takes one round trip instead of an idle timeout.
+//! **It reports hints that a server has died.** When nothing listens on a port, that machine's
+//! kernel answers a datagram with ICMP "port unreachable". This *hint* arrives after one round
+//! trip, long before an idle timeout. It is not proof: anyone who guesses two ports can forge one,
+//! a dead machine sends none, and a restarted server may already be back. Check with the peer
+//! before acting on it.
 //!
-//! A hint is not proof. Anyone who guesses two ports can forge one, a dead machine sends none, and
-//! a restarted server may already be back. Check with the peer before acting on it.
+//! Only Linux provides hints, through the socket's *error queue* (`unreachable/linux.rs`). That has
+//! a cost: after each ICMP error, the next send or receive fails, although the error is about an
+//! earlier datagram. QUIC would treat that as fatal, so this socket drains the queue and tries
+//! again.
 //!
-//! Enabling these errors has a cost: the next call on the socket fails with an error about a
-//! different datagram. This socket hides such errors from QUIC, which would treat the first as
-//! fatal. A watcher task drains the error queue, because queued errors do not wake readers.
+//! **It separates calls from QUIC.** The *media* of voice and video calls arrives on the same port.
+//! The socket passes those datagrams to a callback instead of to QUIC: see [`crate::media`].
 
 use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, UdpSocket};
@@ -29,21 +32,24 @@ use linux::ErrorQueue;
 
 /// The maximum number of hints queued per receiver. Beyond that, the oldest are dropped.
 const HINTS_MAX: usize = 64;
-/// The maximum number of socket errors read before yielding to other tasks.
-const ERRORS_MAX: usize = 64;
-/// The most attempts to send a datagram. The kernel may report an error about an earlier one
-/// instead; once that is read, the second attempt succeeds. The third is for an error that came in
-/// between.
-const SENDS_MAX: usize = 3;
-/// The error number for a datagram that exceeds the path MTU (`EMSGSIZE`).
+/// How many attempts to receive may fail in a row before the socket yields to other tasks.
+const RECEIVE_ATTEMPTS_MAX: usize = 64;
+/// The maximum number of attempts to send a datagram. The first may fail with an error about an
+/// earlier datagram. The second normally succeeds, because that error has been read by then. The
+/// third is for another error that has arrived in between.
+const SEND_ATTEMPTS_MAX: usize = 3;
+/// The error number for a datagram that exceeds the path MTU.
 #[cfg(target_os = "linux")]
-const TOO_LONG: i32 = nix::libc::EMSGSIZE;
+const EMSGSIZE: i32 = nix::libc::EMSGSIZE;
+/// The same error number on macOS and the BSDs.
 #[cfg(not(target_os = "linux"))]
-const TOO_LONG: i32 = 40;
-/// One byte is not a QUIC packet, so a live receiver drops it silently.
-const PROBE: &[u8] = &[0];
+const EMSGSIZE: i32 = 40;
+/// The contents of a *probe*, a datagram that is only sent to provoke a hint. One byte is not a
+/// QUIC packet, so a live receiver drops it silently.
+const PROBE_PAYLOAD: &[u8] = &[0];
 
-/// A stream of addresses that we sent to and that are unreachable.
+/// A subscription to hints. Each hint is an address that the endpoint has sent to, and that was
+/// reported unreachable.
 #[derive(Debug)]
 pub struct Hints(broadcast::Receiver<SocketAddr>);
 
@@ -61,7 +67,7 @@ impl Hints {
     }
 }
 
-/// A datagram that is not QUIC.
+/// A received datagram that is not QUIC, and so is taken for the media of a call.
 #[derive(Clone, Debug)]
 pub struct Datagram {
     /// Its sender, never as an IPv4-mapped address.
@@ -82,11 +88,13 @@ impl std::fmt::Debug for MediaReceiver {
     }
 }
 
-/// The socket under a QUIC endpoint.
+/// A UDP socket for QUIC that also reports hints, and diverts the media of calls.
 #[derive(Debug)]
 pub(crate) struct HintSocket {
     socket: tokio::net::UdpSocket,
+    /// Quinn's layer that makes the system calls on `socket`, with several datagrams in each.
     state: UdpSocketState,
+    /// Broadcasts each unreachable address to all [`Hints`].
     hints: broadcast::Sender<SocketAddr>,
     errors: ErrorQueue,
     media: MediaReceiver,
@@ -98,7 +106,7 @@ impl HintSocket {
         Self::with_hints(socket, broadcast::Sender::new(HINTS_MAX))
     }
 
-    /// Wraps another socket, whose hints go to this one's channel.
+    /// Wraps a second bound socket, whose hints go to the subscribers of `self`.
     pub(crate) fn sharing_hints(&self, socket: UdpSocket) -> io::Result<Self> {
         Self::with_hints(socket, self.hints.clone())
     }
@@ -115,6 +123,7 @@ impl HintSocket {
         })
     }
 
+    /// Subscribes to the hints that arrive from now on.
     pub(crate) fn hints(&self) -> Hints {
         Hints(self.hints.subscribe())
     }
@@ -127,7 +136,7 @@ impl HintSocket {
 
     /// Sends a minimal datagram to `to`, which causes a hint if nothing listens there.
     pub(crate) fn probe(&self, to: SocketAddr) -> io::Result<()> {
-        self.send_to(to, None, PROBE)
+        self.send_to(to, None, PROBE_PAYLOAD)
     }
 
     /// Passes all further datagrams that are not QUIC to `receive`. Only the first call counts.
@@ -136,14 +145,16 @@ impl HintSocket {
     }
 
     /// Passes the datagrams that are not QUIC to the media receiver, and sets their length to zero
-    /// so that QUIC skips them.
-    fn take_media(&self, bufs: &[IoSliceMut<'_>], meta: &mut [RecvMeta]) {
-        // The "fixed bit" in the first byte of a QUIC packet.
+    /// so that QUIC skips them. `metas` has the length and the addresses for each buffer that was
+    /// filled.
+    fn take_media(&self, bufs: &[IoSliceMut<'_>], metas: &mut [RecvMeta]) {
+        // The "fixed bit" in the first byte. QUIC packets set it, and the protocols of calls don't.
         const QUIC_BIT: u8 = 0x40;
         let Some(receive) = self.media.0.get() else { return };
 
-        for (buffer, meta) in bufs.iter().zip(meta) {
-            let is_media = meta.len > PROBE.len() && buffer[0] & QUIC_BIT == 0;
+        for (buffer, meta) in bufs.iter().zip(metas) {
+            // A probe lacks the bit too, but is not media.
+            let is_media = meta.len > PROBE_PAYLOAD.len() && buffer[0] & QUIC_BIT == 0;
             if !is_media {
                 continue;
             }
@@ -164,6 +175,7 @@ impl HintSocket {
         from: Option<std::net::IpAddr>,
         contents: &[u8],
     ) -> io::Result<()> {
+        // An IPv6 socket reaches an IPv4 address through its IPv4-mapped form.
         let destination = match (self.socket.local_addr()?, to) {
             (SocketAddr::V6(_), SocketAddr::V4(to)) => {
                 SocketAddr::from((to.ip().to_ipv6_mapped(), to.port()))
@@ -185,19 +197,22 @@ impl AsyncUdpSocket for HintSocket {
         Box::pin(WritablePoller { socket: self, waiting: None })
     }
 
+    /// Sends a datagram. The only error that QUIC gets to see is `WouldBlock`.
     fn try_send(&self, transmit: &Transmit<'_>) -> io::Result<()> {
         let send = || self.state.try_send((&self.socket).into(), transmit);
-        for _ in 0..SENDS_MAX {
+        for _ in 0..SEND_ATTEMPTS_MAX {
             let sent = send().or_else(|error| match error.kind() {
-                // This makes the runtime wait until the socket is writable.
+                // The first call bypasses Tokio. Repeat it through `try_io`, so that Tokio learns
+                // that the socket is full, and waits until it is writable again.
                 io::ErrorKind::WouldBlock => self.socket.try_io(Interest::WRITABLE, send),
                 _ => Err(error),
             });
             match sent {
                 Ok(()) => return Ok(()),
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Err(error),
-                // A path MTU probe may be too long, and then counts as lost.
-                Err(error) if error.raw_os_error() == Some(TOO_LONG) => return Ok(()),
+                // QUIC finds the path MTU by trying larger packets. One that is too long must count
+                // as lost.
+                Err(error) if error.raw_os_error() == Some(EMSGSIZE) => return Ok(()),
                 Err(error) => {
                     tracing::debug!(%error, to = %transmit.destination, "an error instead of sending");
                     self.errors.drain(&self.hints);
@@ -209,21 +224,26 @@ impl AsyncUdpSocket for HintSocket {
         Ok(())
     }
 
+    /// Receives a batch of datagrams, and returns how many of `bufs` it has filled. Never fails.
     fn poll_recv(
         &self,
         cx: &mut Context<'_>,
         bufs: &mut [IoSliceMut<'_>],
         meta: &mut [RecvMeta],
     ) -> Poll<io::Result<usize>> {
-        for _ in 0..ERRORS_MAX {
-            if ready!(self.socket.poll_recv_ready(cx)).is_err() {
+        for _ in 0..RECEIVE_ATTEMPTS_MAX {
+            let readiness = ready!(self.socket.poll_recv_ready(cx));
+            if readiness.is_err() {
                 break;
             }
 
             let mut count = 0;
             let result = self.socket.try_io(Interest::READABLE, || {
                 count = self.state.recv((&self.socket).into(), bufs, meta)?;
-                // A partial batch has emptied the socket. Telling the runtime saves a system call.
+
+                // A partial batch means that the socket is now empty. Reporting `WouldBlock` tells
+                // Tokio so, and saves the system call that would find it out. `count` still has the
+                // datagrams.
                 if count < bufs.len() { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(()) }
             });
 
@@ -239,8 +259,8 @@ impl AsyncUdpSocket for HintSocket {
             }
         }
 
-        // A persistent error means that the runtime is shutting down; yield to other tasks until
-        // then.
+        // Let other tasks run, and ask to be polled again. An error that persists means that the
+        // runtime is shutting down.
         cx.waker().wake_by_ref();
         Poll::Pending
     }
@@ -263,23 +283,30 @@ impl AsyncUdpSocket for HintSocket {
 }
 
 /// Lets one connection wait until the socket is writable. The socket's own `poll_send_ready` would
-/// wake only the last of them.
+/// wake only the last of several waiting connections.
 struct WritablePoller {
     socket: Arc<HintSocket>,
+    /// The wait that is in progress, if the socket was full at the last poll.
     waiting: Option<Pin<Box<dyn Future<Output = io::Result<()>> + Send + Sync>>>,
 }
 
 impl UdpPoller for WritablePoller {
     fn poll_writable(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let Self { socket, waiting } = &mut *self;
-        let result = match socket.socket.try_io(Interest::WRITABLE, || Ok(())) {
-            Ok(()) => Ok(()),
-            Err(_) => {
-                let shared = socket.clone();
-                let writable = async move { shared.socket.writable().await };
-                ready!(waiting.get_or_insert_with(|| Box::pin(writable)).as_mut().poll(cx))
-            }
+
+        // With a closure that does nothing, `try_io` only says whether Tokio considers the socket
+        // writable.
+        let is_writable = socket.socket.try_io(Interest::WRITABLE, || Ok(())).is_ok();
+        let result = if is_writable {
+            Ok(())
+        } else {
+            // Continue the wait that is in progress, or start one.
+            let shared = socket.clone();
+            let writable = async move { shared.socket.writable().await };
+            let wait = waiting.get_or_insert_with(|| Box::pin(writable));
+            ready!(wait.as_mut().poll(cx))
         };
+
         *waiting = None;
         Poll::Ready(result)
     }
@@ -291,7 +318,7 @@ impl std::fmt::Debug for WritablePoller {
     }
 }
 
-/// Other systems provide no hints.
+/// A stand-in that does nothing, because systems other than Linux provide no hints.
 #[cfg(not(target_os = "linux"))]
 #[derive(Debug)]
 struct ErrorQueue;
@@ -313,24 +340,26 @@ mod tests {
 
     use super::*;
 
-    // With one thread and no await, the watcher cannot read the errors first.
+    // The test has one thread and never awaits, so the error queue's task can't read the errors
+    // before the socket meets them.
     #[tokio::test]
     async fn datagram_is_sent_after_an_earlier_icmp_error() {
         let bind = || UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
-        let living = bind();
-        living.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
-        let to = living.local_addr().unwrap();
-        let dead = bind().local_addr().unwrap();
+        let listener = bind();
+        listener.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+        let live_address = listener.local_addr().unwrap();
+        // This socket is dropped at once, which leaves its port closed.
+        let dead_address = bind().local_addr().unwrap();
         let socket = HintSocket::new(bind()).unwrap();
         let mut hints = socket.hints();
 
         for _ in 0..20 {
             // The kernel answers at once, and the error waits for the next call.
-            socket.probe(dead).unwrap();
-            socket.probe(to).unwrap();
+            socket.probe(dead_address).unwrap();
+            socket.probe(live_address).unwrap();
 
-            assert_eq!(living.recv(&mut [0; 8]).unwrap(), PROBE.len());
-            assert_eq!(hints.0.try_recv(), Ok(dead), "the error was there, and is read");
+            assert_eq!(listener.recv(&mut [0; 8]).unwrap(), PROBE_PAYLOAD.len());
+            assert_eq!(hints.0.try_recv(), Ok(dead_address), "the error became a hint");
         }
     }
 
@@ -359,7 +388,7 @@ mod tests {
             while received < burst {
                 let next = poll_fn(|cx| socket.poll_recv(cx, &mut buffers, &mut meta));
                 let next = tokio::time::timeout(Duration::from_secs(30), next).await;
-                received += next.expect("a datagram is stranded").unwrap();
+                received += next.expect("a datagram was never received").unwrap();
             }
             assert_eq!(received, burst);
         }

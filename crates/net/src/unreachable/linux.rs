@@ -1,4 +1,11 @@
-//! The socket's error queue: `IP_RECVERR` in ip(7).
+//! Reads ICMP errors from a UDP socket's error queue on Linux, and turns them into hints.
+//!
+//! A *hint* is an address that has answered a datagram with "port unreachable", which suggests that
+//! the server there has died. With the option `IP_RECVERR` (see ip(7)), the kernel queues each ICMP
+//! error together with the address that the datagram was sent to.
+//!
+//! Queued errors don't wake the socket's readers, so a task waits for them. The socket in the
+//! parent module also drains the queue whenever one of its own calls fails.
 
 use std::collections::BTreeSet;
 use std::io::{self, IoSliceMut};
@@ -15,8 +22,17 @@ use tokio::io::unix::AsyncFd;
 use tokio::sync::broadcast;
 use tokio::task::AbortHandle;
 
-/// The most errors read in one go. The kernel's own limit is the socket's receive buffer.
+/// The maximum number of errors that one drain reads. The queue itself is limited only by the size
+/// of the socket's receive buffer.
 const DRAIN_MAX: usize = 1024;
+
+/// What an entry of the error queue says.
+enum QueuedError {
+    /// Nothing listens at this address.
+    Unreachable(SocketAddr),
+    /// Any other error, which yields no hint.
+    Other,
+}
 
 /// The error queue, and the task that waits on it.
 #[derive(Debug)]
@@ -24,10 +40,12 @@ pub(super) struct ErrorQueue {
     /// A second descriptor for the socket, because the runtime can register each descriptor only
     /// once.
     socket: Arc<OwnedFd>,
+    /// The task that drains the queue whenever an error arrives.
     watcher: AbortHandle,
 }
 
 impl ErrorQueue {
+    /// Enables the error queue of `socket`, and starts a task that sends its hints to `hints`.
     pub(super) fn watch(
         socket: &UdpSocket,
         hints: broadcast::Sender<SocketAddr>,
@@ -53,6 +71,7 @@ impl ErrorQueue {
         Ok(Self { socket, watcher: watcher.abort_handle() })
     }
 
+    /// Drains the queue now, without waiting for the task.
     pub(super) fn drain(&self, hints: &broadcast::Sender<SocketAddr>) {
         drain(&self.socket, hints);
     }
@@ -68,43 +87,60 @@ impl Drop for ErrorQueue {
 /// Drains the queue and sends one hint per address. Reading the last error also clears the pending
 /// error that the next send or receive would report.
 fn drain(socket: &OwnedFd, hints: &broadcast::Sender<SocketAddr>) {
-    let refused: BTreeSet<_> =
-        std::iter::from_fn(|| read_error(socket)).take(DRAIN_MAX).flatten().collect();
-    for address in refused {
+    let mut addresses = BTreeSet::new();
+    for _ in 0..DRAIN_MAX {
+        match read_error(socket) {
+            Some(QueuedError::Unreachable(address)) => {
+                addresses.insert(address);
+            }
+            Some(QueuedError::Other) => {}
+            None => break,
+        }
+    }
+
+    for address in addresses {
         // It is fine if there are no subscribers.
         let _ = hints.send(address);
     }
 }
 
-/// Reads one error, and returns the datagram's destination if it was refused there. Returns `None`
-/// if the queue is empty.
-fn read_error(socket: &OwnedFd) -> Option<Option<SocketAddr>> {
-    let mut datagram = [0; 1];
-    let mut parts = [IoSliceMut::new(&mut datagram)];
+/// Takes one error from the queue. Returns `None` if the queue is empty.
+fn read_error(socket: &OwnedFd) -> Option<QueuedError> {
+    // The kernel also returns the failed datagram's contents, which are not needed. The error
+    // itself comes in a control message, for which 256 bytes are plenty.
+    let mut contents = [0; 1];
+    let mut buffers = [IoSliceMut::new(&mut contents)];
     let mut control = nix::cmsg_space!([u8; 256]);
     let flags = MsgFlags::MSG_ERRQUEUE | MsgFlags::MSG_DONTWAIT;
     let message =
-        recvmsg::<SockaddrStorage>(socket.as_raw_fd(), &mut parts, Some(&mut control), flags)
+        recvmsg::<SockaddrStorage>(socket.as_raw_fd(), &mut buffers, Some(&mut control), flags)
             .ok()?;
 
-    let refused = message.cmsgs().is_ok_and(|mut all| {
-        all.any(|one| match one {
+    let is_unreachable = message.cmsgs().is_ok_and(|mut control_messages| {
+        control_messages.any(|control_message| match control_message {
             ControlMessageOwned::Ipv4RecvErr(error, _)
-            | ControlMessageOwned::Ipv6RecvErr(error, _) => is_refused(&error),
+            | ControlMessageOwned::Ipv6RecvErr(error, _) => is_port_unreachable(&error),
             _ => false,
         })
     });
-    Some(message.address.filter(|_| refused).and_then(|address| to_std(&address)))
+
+    // In the error queue, a message's address is the destination of the failed datagram.
+    let destination = message.address.and_then(|address| to_socket_addr(&address));
+    match destination {
+        Some(address) if is_unreachable => Some(QueuedError::Unreachable(address)),
+        _ => Some(QueuedError::Other),
+    }
 }
 
-fn is_refused(error: &sock_extended_err) -> bool {
-    let from_the_network = matches!(error.ee_origin, SO_EE_ORIGIN_ICMP | SO_EE_ORIGIN_ICMP6);
-    from_the_network && i32::try_from(error.ee_errno) == Ok(ECONNREFUSED)
+/// Whether the error is an ICMP "port unreachable", which Linux reports as `ECONNREFUSED`.
+fn is_port_unreachable(error: &sock_extended_err) -> bool {
+    let is_icmp = matches!(error.ee_origin, SO_EE_ORIGIN_ICMP | SO_EE_ORIGIN_ICMP6);
+    is_icmp && i32::try_from(error.ee_errno) == Ok(ECONNREFUSED)
 }
 
-/// Converts an address. An IPv4-mapped address from a dual-stack socket becomes IPv4, as it was
-/// dialled.
-fn to_std(address: &SockaddrStorage) -> Option<SocketAddr> {
+/// Converts the kernel's form of an address. A dual-stack socket reports IPv4 addresses in their
+/// IPv4-mapped form. Those become IPv4 again, so that a hint equals the address that was dialled.
+fn to_socket_addr(address: &SockaddrStorage) -> Option<SocketAddr> {
     if let Some(v4) = address.as_sockaddr_in() {
         return Some(SocketAddr::from((v4.ip(), v4.port())));
     }
