@@ -1,42 +1,59 @@
-//! Deliberately injected bugs, used to verify that the tests and the simulator detect them.
+//! The *seeded bugs*: deliberate faults that prove that the tests and the simulator would notice if
+//! a rule were broken.
 //!
-//! They exist only in builds with `--cfg chatty_bugs`, where one is selected by name at run time.
-//! In other builds `bug!` is `false` and the code is compiled out. `scripts/dev bugs` tries all of
-//! them.
+//! Code that enforces a rule has a switch that breaks it, such as `if is_banned && !bug!(Name)`. In
+//! a normal build `bug!` is `false`, so the switch is compiled out. In a build with
+//! `--cfg chatty_bugs`, one bug can be enabled by name at run time. `scripts/dev bugs` tries each
+//! in turn, and `simulations/bugs.txt` names the check that must then fail.
+//!
+//! Each entry below describes the **wrong** behaviour. Search for `bug!(Name)` to find the rule.
+//! Besides the glossary's terms, the entries use these:
+//!
+//! - A `Have` says which events a server has on disk, and a `Want` requests missing ones.
+//! - An *access change* is an event, such as a ban, that changes who may read. A private message
+//!   *names* the recent ones, and a server *withholds* the message until it has them too.
+//! - A *roster change* replaces the old voters with the next voters. Each server sends its *mark*,
+//!   which says what events and files it has. The roster change is *closed* once all of that is on
+//!   a majority of the next voters, or else it is *reverted*.
+//! - A *site* is a group of servers in one location.
+//! - A *push* is a push notification, except where a server pushes a log to another.
+//! - To *page* a user is to notify them of an *alert* from a monitoring system.
+//! - A *provider* is the identity provider of single sign-on.
 
-/// Whether the named bug is enabled.
+/// Evaluates to whether the named bug is enabled, which it never is in a normal build.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! bug {
     ($name:ident) => {{
         #[cfg(chatty_bugs)]
-        let on = $crate::bugs::is_on($crate::bugs::Bug::$name);
+        let is_enabled = $crate::bugs::is_on($crate::bugs::Bug::$name);
         #[cfg(not(chatty_bugs))]
-        let on = false;
-        on
+        let is_enabled = false;
+        is_enabled
     }};
 }
 #[doc(hidden)]
 pub use bug;
 
 #[cfg(chatty_bugs)]
-pub use chosen::{Bug, choose, is_on};
+pub use seeded::{Bug, choose, is_on};
 
 #[cfg(chatty_bugs)]
-mod chosen {
+mod seeded {
     use std::sync::OnceLock;
 
+    /// Defines the enum `Bug` from entries of the form `Variant = "name-on-the-command-line"`.
     macro_rules! bugs {
-        ($($(#[doc = $doc:literal])+ $name:ident = $text:literal,)+) => {
-            /// An injectable bug.
+        ($($(#[doc = $doc:literal])+ $variant:ident = $name:literal,)+) => {
+            /// A seeded bug.
             #[derive(Clone, Copy, Debug, PartialEq, Eq)]
             pub enum Bug {
-                $($(#[doc = $doc])+ $name,)+
+                $($(#[doc = $doc])+ $variant,)+
             }
 
             impl Bug {
-                /// All bugs with their names.
-                pub const ALL: &[(&'static str, Self)] = &[$(($text, Self::$name)),+];
+                /// All bugs, each with the name that selects it on the command line.
+                pub const ALL: &[(&'static str, Self)] = &[$(($name, Self::$variant)),+];
             }
         };
     }
@@ -44,17 +61,18 @@ mod chosen {
     bugs! {
         /// A server that tells another one to stop pushing a log also stops pushing that log there.
         SymmetricPrune = "symmetric-prune",
-        /// `Have` is sent for what is not on the disk yet.
+        /// A server sends a `Have` for events that are not on its disk yet.
         HaveBeforeFsync = "have-before-fsync",
         /// A server reuses its origin after a restart.
         OneOrigin = "one-origin",
-        /// Repair stops after two unanswered `Want`s.
+        /// A server stops requesting missing events after two unanswered `Want`s.
         TwoWants = "two-wants",
         /// A feed that is gone is not replaced.
         LostFeed = "lost-feed",
         /// A superseded register write is erased before the winning write is replicated.
         LoserVoidedEarly = "loser-voided-early",
-        /// The retention cutoff is compared with the event's timestamp instead of its message id.
+        /// The retention cutoff is compared with an event's timestamp instead of the time in its
+        /// message ID.
         FloorOnStamp = "floor-on-stamp",
         /// The clock ignores the timestamps of other servers.
         ClockNotMerged = "clock-not-merged",
@@ -68,17 +86,19 @@ mod chosen {
         CursorAsPosition = "cursor-as-position",
         /// The index of message ids is written after the event.
         LateIndex = "late-index",
-        /// A client is not notified when its queue is dropped.
+        /// A client is not notified when the server drops the items that were queued for it.
         SilentDrop = "silent-drop",
         /// A kicked user keeps receiving the room's messages.
         KickedHears = "kicked-hears",
-        /// Only the hash is kept of an event of an unknown kind.
+        /// A server keeps only the hash of an event whose kind it doesn't know.
         UnknownErased = "unknown-erased",
         /// Forks (two different events with one id) are ignored.
         ForkIgnored = "fork-ignored",
-        /// A run keeps accepting writes when two hosts continue it.
+        /// A server keeps accepting writes although another host, such as a clone, writes to the
+        /// same log.
         TwinWrites = "twin-writes",
-        /// A disk accused of losing data never counts again, even if only a copy of it held less.
+        /// A disk that seemed to have lost data never counts towards a majority again, even if it
+        /// was only a copy of that disk that lacked the data.
         AccusedForGood = "accused-for-good",
         /// The clock is not checked against the certificate's validity period.
         CertificateIgnored = "certificate-ignored",
@@ -86,13 +106,14 @@ mod chosen {
         DateJumpWrites = "date-jump-writes",
         /// A sole server applies retention after its date has jumped far ahead.
         DateJumpErases = "date-jump-erases",
-        /// A scrub compares neither chains nor sums.
+        /// The scrub, which checks a disk for damage, verifies neither the logs' chains nor the
+        /// rooms' checksums.
         BlindScrub = "blind-scrub",
         /// The first link that pushes a log stays its feed, even if a later one is much better.
         FirstFeedKept = "first-feed-kept",
-        /// A server that is asked to push a log again answers, and does not push it.
+        /// A server that is asked to resume pushing a log answers, but does not push the log.
         UnmarkedGraft = "unmarked-graft",
-        /// Every server is assumed to support feature changes.
+        /// Every server is assumed to support `Change` events.
         ChangesUnguarded = "changes-unguarded",
         /// Users outside a room have its moderators' permissions.
         AccessUnasked = "access-unasked",
@@ -102,13 +123,13 @@ mod chosen {
         BanLosesToJoin = "ban-loses-to-join",
         /// A user keeps a room open after they are banned or the room becomes private.
         StrangersStay = "strangers-stay",
-        /// Messages in private rooms do not depend on earlier kicks and bans.
+        /// Messages in private rooms do not name earlier kicks and bans.
         AccessUnnamed = "access-unnamed",
-        /// Messages in private rooms do not depend on earlier suspensions.
+        /// Messages in private rooms do not name earlier suspensions.
         SuspensionUnnamed = "suspension-unnamed",
-        /// Private messages do not depend on revoked devices and changed passwords.
+        /// Private messages do not name revoked devices and changed passwords.
         RevocationUnnamed = "revocation-unnamed",
-        /// A message is delivered before the removals that it depends on are known.
+        /// A message is delivered before the server has the access changes that it names.
         WithheldShown = "withheld-shown",
         /// History pages include messages that must still be withheld.
         WithheldRead = "withheld-read",
@@ -157,17 +178,19 @@ mod chosen {
         GroupsMeet = "groups-meet",
         /// The owner moderates the group conversations that they are in.
         ConversationHasModerators = "conversation-has-moderators",
-        /// Cancelling a scheduled message is confirmed although a server of its site lacks that.
+        /// The cancellation of a scheduled message is confirmed before it is on every server of the
+        /// site that would send the message.
         CancellationConfirmedEarly = "cancellation-confirmed-early",
         /// Every site sends a scheduled message.
         ScheduledAtEverySite = "scheduled-at-every-site",
-        /// A server sends scheduled messages while it lacks what the others have.
+        /// A server sends scheduled messages while it lacks events that the others have.
         ScheduledWhileBehind = "scheduled-while-behind",
-        /// A scheduled message is sent without asking the gate again.
+        /// A scheduled message is sent without checking again that its author may send it.
         ScheduledUnchecked = "scheduled-unchecked",
-        /// A vote counts although its poll was closed before.
+        /// A vote counts although its poll was already closed.
         LateVoteCounts = "late-vote-counts",
-        /// Reactions share their limit with votes and closings.
+        /// A user's reactions to a message share one limit with their votes in its poll and their
+        /// closing of the poll.
         ReactionsDisplaceNotes = "reactions-displace-notes",
         /// An edit can turn a text into a poll.
         EditMakesPoll = "edit-makes-poll",
@@ -191,7 +214,7 @@ mod chosen {
         RevokedWebhookPosts = "revoked-webhook-posts",
         /// A banned user's webhook still posts.
         PausedWebhookPosts = "paused-webhook-posts",
-        /// A server that has not received a webhook tells its sender to give up.
+        /// A server that has no record of a webhook yet tells the webhook's caller to give up.
         MissingWebhookUnknown = "missing-webhook-unknown",
         /// A webhook's retried delivery is posted again.
         WebhookRetryPosted = "webhook-retry-posted",
@@ -205,7 +228,7 @@ mod chosen {
         SuspendedStays = "suspended-stays",
         /// A retried change is applied a second time.
         MadeTwice = "made-twice",
-        /// A delayed change undoes what another user has done since.
+        /// A delayed retry of a request undoes what another user has done since.
         LateUndoes = "late-undoes",
         /// A voter accepts a ballot below one that it promised.
         PromiseBroken = "promise-broken",
@@ -219,47 +242,48 @@ mod chosen {
         UnhealthyVotes = "unhealthy-votes",
         /// The mark of a disk that has lost data counts towards the majority of marks.
         UnhealthyMarks = "unhealthy-marks",
-        /// During a change, a majority of the old voters is enough for *replicated*.
+        /// During a roster change, a majority of the old voters is enough for *replicated*.
         OldMajorityOnly = "old-majority-only",
-        /// During a change, a majority of the next voters is enough for *replicated*.
+        /// During a roster change, a majority of the next voters is enough for *replicated*.
         NextMajorityOnly = "next-majority-only",
         /// A server acknowledges events before it passes on the roster that it has stored.
         RosterAfterHaves = "roster-after-haves",
-        /// A change is closed without the marks of a majority.
+        /// A roster change is closed without the marks of a majority.
         MinorityOfMarks = "minority-of-marks",
-        /// A change is closed before the marked events are on the next voters.
+        /// A roster change is closed before the marked events are on the next voters.
         ClosedBeforeCopying = "closed-before-copying",
-        /// Closing waits for what a dead server marked.
+        /// Closing a roster change waits for the events in the mark of a dead server.
         MarksOutliveLinks = "marks-outlive-links",
-        /// Closing waits for forked logs to be copied.
+        /// Closing a roster change waits for forked logs to be copied.
         ForksAwaited = "forks-awaited",
-        /// A change that cannot be closed stays open.
+        /// A roster change that cannot be closed is never reverted.
         NeverReverted = "never-reverted",
         /// A removed server exits before the remaining voters know of its removal.
         LeavesAtOnce = "leaves-at-once",
-        /// A newcomer accepts clients before it has been promoted.
+        /// A joining server accepts clients before it has been promoted to a voter.
         JoinerServes = "joiner-serves",
-        /// A newcomer promotes itself before it has caught up.
+        /// A joining server promotes itself to a voter before it has caught up.
         PromotedAtOnce = "promoted-at-once",
         /// A join link admits any number of servers.
         JoinLinkReused = "join-link-reused",
         /// The signature of a roster is not checked.
         RosterUnverified = "roster-unverified",
-        /// A newer roster or era is accepted from a server that was removed.
+        /// A newer roster is accepted from a server that was removed.
         RemovedServerBelieved = "removed-server-believed",
         /// Servers link although their rosters contradict each other.
         ConflictIgnored = "conflict-ignored",
-        /// A server with a fixed list stays linked when the voters change.
+        /// A server that has a fixed list of servers instead of a roster stays linked when the
+        /// voters change.
         FixedListTrusted = "fixed-list-trusted",
-        /// A damaged disk does not count after a recovery.
+        /// After `recover`, a surviving server's damaged disk does not count towards a majority.
         SurvivorsStayUnhealthy = "survivors-stay-unhealthy",
         /// Attached clients never learn of new servers.
         ListsStayOld = "lists-stay-old",
-        /// A file is called replicated as soon as one server has it.
+        /// A file is reported as replicated as soon as one server has it.
         FileOnMinority = "file-on-minority",
-        /// A file is called replicated before its message is.
+        /// A file is reported as replicated before its message is.
         FileBeforeMessage = "file-before-message",
-        /// What a server claimed to hold of files still counts after its link is lost.
+        /// A server still counts as holding its files after the link to it is lost.
         ClaimsOutliveLinks = "claims-outlive-links",
         /// The files of a rolled-back disk count towards a quorum.
         RolledBackHoldsFiles = "rolled-back-holds-files",
@@ -279,57 +303,59 @@ mod chosen {
         WithheldFileServed = "withheld-file-served",
         /// A file's bytes are deleted before its deletion is replicated.
         FileDeletedEarly = "file-deleted-early",
-        /// A drain does not wait for linked servers to have the files.
+        /// A server that is being drained does not wait for linked servers to have its files.
         DrainIgnoresFiles = "drain-ignores-files",
-        /// A change is closed before the marked files are on the next voters.
+        /// A roster change is closed before the marked files are on the next voters.
         ClosedBeforeFiles = "closed-before-files",
-        /// Closing does not wait for a file whose message has not reached the closing server.
+        /// Closing a roster change does not wait for a file whose message has not reached the
+        /// closing server.
         UnknownFilesSkipped = "unknown-files-skipped",
-        /// A server marks before a new link has its whole list of files.
+        /// A server sends its mark on a new link before it has sent its whole list of files.
         MarkBeforeFileList = "mark-before-file-list",
-        /// Closing waits for a file that has no live message.
+        /// Closing a roster change waits for a file that has no live message.
         OrphansAwaited = "orphans-awaited",
-        /// Closing waits for a file that no linked server has any more.
+        /// Closing a roster change waits for a file that no linked server has any more.
         LostFilesAwaited = "lost-files-awaited",
-        /// Closing waits for a file whose message is in a forked log.
+        /// Closing a roster change waits for a file whose message is in a forked log.
         ForkedFilesAwaited = "forked-files-awaited",
-        /// A change is reverted while a large file is being copied.
+        /// A roster change is reverted while a large file is being copied.
         FetchingIsNoProgress = "fetching-is-no-progress",
-        /// A newcomer promotes itself before it has the files.
+        /// A joining server promotes itself to a voter before it has the files.
         PromotedWithoutFiles = "promoted-without-files",
         /// Of two edits or reactions, the one accepted last wins instead of the one made last.
         EditByStamp = "edit-by-stamp",
         /// A copy of a deleted message that arrives after its tombstone is shown.
         ResendUndeletes = "resend-undeletes",
-    /// Timestamps of a site that returns ahead are not followed.
-    HorizonIgnored = "horizon-ignored",
-    /// Another site's backlog makes a server refuse clients.
-    SiteBacklogBlocks = "site-backlog-blocks",
-    /// A server at another site gets a vote without asking for one.
-    SiteVotes = "site-votes",
-    /// A message names only as many access changes as fit.
-    AccessTruncated = "access-truncated",
-    /// A stored cluster setting has no effect.
-    SettingsIgnored = "settings-ignored",
-    /// An invitation survives the login that created it.
-    InvitationOutlivesLogin = "invitation-outlives-login",
-    /// A client does not resend a deletion that only its previous server had.
-    ChangeNotResent = "change-not-resent",
-    /// A client is not told that its change is on one server only.
-    ChangeUnreported = "change-unreported",
+        /// When a site reconnects with a clock that is ahead, the other servers' clocks don't
+        /// follow its timestamps.
+        HorizonIgnored = "horizon-ignored",
+        /// Another site's backlog makes a server refuse clients.
+        SiteBacklogBlocks = "site-backlog-blocks",
+        /// A server at another site gets a vote without asking for one.
+        SiteVotes = "site-votes",
+        /// A message names only as many access changes as fit.
+        AccessTruncated = "access-truncated",
+        /// A stored cluster setting has no effect.
+        SettingsIgnored = "settings-ignored",
+        /// An invitation survives the login that created it.
+        InvitationOutlivesLogin = "invitation-outlives-login",
+        /// A client does not resend a deletion that only its previous server had.
+        ChangeNotResent = "change-not-resent",
+        /// A client is not told that its change, such as an edit, is on one server only.
+        ChangeUnreported = "change-unreported",
         /// An annotation that arrives after its message has expired is never erased.
         LateAnnotationStays = "late-annotation-stays",
         /// Annotations name no access changes.
         EditUnguarded = "edit-unguarded",
-        /// A tombstone does not name the users of its direct conversation.
+        /// The tombstone of a direct message does not record the conversation's other user.
         TombstoneWithoutPeer = "tombstone-without-peer",
         /// Cached messages keep their text when they are edited or deleted.
         CacheKeepsDeleted = "cache-keeps-deleted",
         /// A page is sent as it was read, although its messages changed during the read.
         ReadRacesUpdate = "read-races-update",
-        /// A client that catches up from disk gets no updates.
+        /// A client that catches up from disk gets no updates about edits and other annotations.
         ReplaySkipsUpdates = "replay-skips-updates",
-        /// A client is not told that it may have missed updates in a gap.
+        /// A client for which entries were dropped is not told that it may have missed edits too.
         GapHidesEdits = "gap-hides-edits",
         /// A deleted account's tokens still work.
         DeletedAccountAttaches = "deleted-account-attaches",
@@ -361,13 +387,13 @@ mod chosen {
         PrivateImportedInPublic = "private-imported-in-public",
         /// An imported room belongs to its creator although they had left it.
         DepartedOwnerReads = "departed-owner-reads",
-        /// Every server sends a push at the same time.
+        /// Every server sends a push at once, instead of waiting for its turn.
         PushUnranked = "push-unranked",
-        /// Only the first-ranked server ever sends a push.
+        /// Only the server whose turn is first ever sends a push.
         PushOnlyFirst = "push-only-first",
-        /// Every server sends an email at once.
+        /// Every server sends an email at once, instead of waiting for its turn.
         EmailUnranked = "email-unranked",
-        /// A server does not record an email.
+        /// A server does not record that it has sent an email.
         EmailUnrecorded = "email-unrecorded",
         /// A restarted server forgets the messages that it has yet to email.
         EmailForgotten = "email-forgotten",
@@ -375,7 +401,7 @@ mod chosen {
         EmailWhileBehind = "email-while-behind",
         /// A server does not tell the others about its pushes.
         PushUntold = "push-untold",
-        /// A new link is not told about earlier pushes.
+        /// A newly linked server is not told about earlier pushes.
         PushNoticesNotRepeated = "push-notices-not-repeated",
         /// A message from before a subscription is pushed to it.
         PushBeforeSubscription = "push-before-subscription",
@@ -387,11 +413,11 @@ mod chosen {
         PushNotRetried = "push-not-retried",
         /// A push service's `Retry-After` is ignored.
         PushRetriesEarly = "push-retries-early",
-        /// Outsiders can read and post in a room that has a key.
+        /// Outsiders can read and post in a room that has a key, which is a password for joining.
         KeyBypassed = "key-bypassed",
         /// Ban masks have no effect.
         MaskIgnored = "mask-ignored",
-        /// Messages do not name a new key or ban mask.
+        /// Messages do not name a room's new key or ban mask.
         ModesUnnamed = "modes-unnamed",
         /// A revoked API token still works.
         RevokedApiTokenWorks = "revoked-api-token-works",
@@ -401,11 +427,11 @@ mod chosen {
         ApiRevocationUnnamed = "api-revocation-unnamed",
         /// An API token allows every request.
         ApiTokenUnrestricted = "api-token-unrestricted",
-        /// A subscription outlives a 404 or 410.
+        /// A push subscription survives a 404 or 410 from the push service.
         PushToGone = "push-to-gone",
-        /// A subscription outlives its device's login.
+        /// A push subscription outlives its device's login.
         PushAfterLogout = "push-after-logout",
-        /// A message that was read is pushed.
+        /// A message is pushed although the user has read it.
         PushRead = "push-read",
         /// A message is pushed as it arrived, although it was deleted or edited.
         PushDeleted = "push-deleted",
@@ -431,17 +457,20 @@ mod chosen {
         ReminderForgotten = "reminder-forgotten",
         /// An urgent message is repeated after its recipient has acknowledged it.
         ReminderAfterAck = "reminder-after-ack",
-        /// One push of an urgent message stands for all its rounds.
+        /// The first push of an urgent message counts as all of its repetitions.
         ReminderRoundUnnamed = "reminder-round-unnamed",
         /// A server that restarts forgets the open alerts that it has stored.
         AlertForgotten = "alert-forgotten",
         /// An alert's ID depends on when it was received.
         AlertIdIsFresh = "alert-id-is-fresh",
-        /// A server that is cut off doesn't record a state that it already has.
+        /// A server that may be out of date skips writing an alert's state if its own copy has that
+        /// state already.
         AlertStateAssumed = "alert-state-assumed",
-        /// A page stands for all alerts that fired before it, even those that its server lacked.
+        /// Paging a user counts for all alerts that fired earlier, even those that the paging
+        /// server lacked.
         PageCoversUnseen = "page-covers-unseen",
-        /// The fallback group waits for its delay although nobody else can be reached.
+        /// An alert's fallback group is paged only after its delay, although nobody else can be
+        /// reached.
         FallbackAlwaysWaits = "fallback-always-waits",
         /// A user's flags stay on disk after their message is gone.
         FlagsOutliveMessage = "flags-outlive-message",
@@ -449,27 +478,29 @@ mod chosen {
         ArchivedWrites = "archived-writes",
         /// A user is added to a room by someone whom they have blocked.
         BlockerAdded = "blocker-added",
-        /// A report that nobody receives doesn't return to its reporter.
+        /// A report of a message doesn't return to its reporter when nobody can receive it.
         ReportStranded = "report-stranded",
-        /// A report of a bot's message reaches the person behind it.
+        /// A report of a bot's message reaches the user who runs that bot.
         BotReportedToItsPerson = "bot-reported-to-its-person",
-        /// A guest's first password ends their scheduled messages.
+        /// A guest's scheduled messages fail once the guest has set a password.
         PasswordEndsSchedule = "password-ends-schedule",
-        /// A group conversation's name that lost after a partition can be taken.
+        /// A group conversation that has lost its name after a partition leaves that name free for
+        /// anyone to take.
         LostNameIsFree = "lost-name-is-free",
         /// An app can send a private reply in any room.
         AppRepliesAnywhere = "app-replies-anywhere",
-        /// A provider's refusal leaves no audit entry.
+        /// No audit entry is written when the provider refuses a user.
         RefusalUnaudited = "refusal-unaudited",
         /// An app can hold a role.
         AppHoldsRole = "app-holds-role",
-        /// A newcomer takes the name of a user group.
+        /// A new user takes the name of a user group.
         GroupLosesName = "group-loses-name",
-        /// An app reads on after the person behind it has lost their access.
+        /// An app can still read after the user who runs it has lost their access.
         AppReadsOn = "app-reads-on",
-        /// A bot's urgent message is refused for its recipients.
+        /// A bot's urgent message is refused because of its recipients, instead of being sent to
+        /// fewer of them.
         AlertRefused = "alert-refused",
-        /// An urgent message waits for an inactive user.
+        /// An inactive user counts as someone whom an urgent message can reach.
         InactiveUserPaged = "inactive-user-paged",
         /// A retry adds a user who has left the room since.
         AddedAgain = "added-again",
@@ -479,9 +510,10 @@ mod chosen {
         MarkerCoversMentions = "marker-covers-mentions",
         /// Activity lists messages that the user can no longer read.
         ActivityWithoutAccess = "activity-without-access",
-        /// A visitor takes a name without waiting for the linked servers.
+        /// A gateway's visitor takes a name without waiting for the linked servers.
         VisitorNameUnconfirmed = "visitor-name-unconfirmed",
-        /// A visitor's quit or a barrier is applied before the messages that it follows.
+        /// A notice from another server's gateway, such as a visitor's quit, is applied before the
+        /// messages that preceded it.
         NoticeOvertakes = "notice-overtakes",
         /// An imported message is pushed.
         ImportPushed = "import-pushed",
@@ -493,7 +525,7 @@ mod chosen {
         ImportUnread = "import-unread",
         /// A returning client is sent the imported messages that it missed.
         ImportReplayed = "import-replayed",
-        /// A server that lacks imported events is behind, and refuses clients.
+        /// A server that lacks only imported events counts as behind, and refuses clients.
         ImportIsLag = "import-is-lag",
         /// Clocks follow the timestamps of imported events.
         ImportMovesClock = "import-moves-clock",
@@ -505,7 +537,8 @@ mod chosen {
         ImportedMessageFirst = "imported-message-first",
         /// A second import writes a deleted message again.
         DeletedImportedAgain = "deleted-imported-again",
-        /// The edit that repairs an imported message has an ID of the present time.
+        /// The edit that repairs an imported message has an ID with the current time, so it
+        /// overwrites a user's edit.
         RepairOverwritesEdit = "repair-overwrites-edit",
         /// A file is added to an imported message while a server is unreachable.
         LatePartInPartition = "late-part-in-partition",
@@ -513,15 +546,16 @@ mod chosen {
         ImportUnguarded = "import-unguarded",
         /// Imported events that only a damaged disk had are rewritten as new ones.
         ImportRecoveredAsNew = "import-recovered-as-new",
-        /// A returning device of a gateway is treated as a new one.
+        /// A device that returns to a gateway, such as IRC, is treated as a new one.
         CursorIgnored = "cursor-ignored",
-        /// A device's cursor reaches the other servers only when it is written.
+        /// The cursor of a gateway's device reaches the other servers only when it is written to
+        /// disk.
         CursorNotShared = "cursor-not-shared",
-        /// Tokens don't name the second factor that they passed.
+        /// Tokens stay valid when the account's second factor changes.
         FactorKeepsTokens = "factor-keeps-tokens",
         /// A one-time code works again.
         CodeReused = "code-reused",
-        /// Each server derives another account for a provider's user.
+        /// Each server derives a different account for the same user of a provider.
         ProviderAccountPerServer = "provider-account-per-server",
         /// A revoked device can approve another on a server that lacks the revocation.
         RevokedDeviceApproves = "revoked-device-approves",
@@ -531,7 +565,8 @@ mod chosen {
         RefusedUsersWebhookPosts = "refused-users-webhook-posts",
         /// A search covers private rooms that the user is not in.
         SearchInAllRooms = "search-in-all-rooms",
-        /// An unused admission works after its moderator has lost the role.
+        /// An unused admission to a room works after the moderator who granted it has lost that
+        /// role.
         AdmissionOutlastsRole = "admission-outlasts-role",
         /// The owner makes a room private without joining it.
         OwnerLockedOut = "owner-locked-out",
@@ -547,7 +582,7 @@ mod chosen {
         NeverWithdraws = "never-withdraws",
         /// A slow server withdraws although its peers are just as slow.
         WithdrawsWithoutEvidence = "withdraws-without-evidence",
-        /// The slowest server withdraws in an overload.
+        /// The slowest server withdraws while the whole cluster is overloaded.
         WithdrawsInOverload = "withdraws-in-overload",
         /// A server stays withdrawn although no peer can take its clients.
         WithdrawalOutlastsPeers = "withdrawal-outlasts-peers",
@@ -571,14 +606,15 @@ mod chosen {
         DependentMessageResent = "dependent-message-resent",
     }
 
+    /// The one bug that is enabled in this process, if any.
     static CHOSEN: OnceLock<Bug> = OnceLock::new();
 
-    /// Turns one on, for the life of the process. The first choice counts.
+    /// Enables `bug` for the life of the process. Only the first call has an effect.
     pub fn choose(bug: Bug) {
         let _ = CHOSEN.set(bug);
     }
 
-    /// Whether it is on.
+    /// Whether `bug` is the one that is enabled.
     pub fn is_on(bug: Bug) -> bool {
         CHOSEN.get() == Some(&bug)
     }
