@@ -1,16 +1,24 @@
-//! The client as a pure state machine: it tracks what the application sent and received, and finds
-//! a server.
+//! The chat client, as a state machine without I/O. Its state and entry points are in this file,
+//! and most of its behaviour is in the child modules.
 //!
-//! It decides which server to attach to and when to leave it (a silent server after two seconds, a
-//! dead one after a probe, a cut-off one once another has confirmed a majority).
-//! It keeps every message until it is replicated and resends it under the
-//! same [`Mid`] after a failover. It delivers each timeline entry once, deduplicating recent
-//! entries by id and older ones by its cursor. The driver provides connections, the clock and
-//! files, and the application decides what to show.
+//! [`Client`] sits between two parties. The *application* gives it commands and decides what to
+//! show. The *driver* provides connections, the clock, and the *journal*: a file in which
+//! unreplicated messages survive a restart. The client has three jobs:
 //!
-//! The driver calls [`Client::handle`] for each input and [`Client::handle_timeout`] when
+//! - It finds a server. It *dials*, which opens a connection, and then *attaches*, which starts a
+//!   session. It *fails over* to another server if this one is silent for two seconds, or has died.
+//!   It leaves a cut-off server once another has confirmed a majority.
+//! - It keeps every message until that is replicated, and resends it under the same [`Mid`] after a
+//!   failover.
+//! - It delivers each timeline entry once. It recognises recent duplicates by their ID, and older
+//!   ones by its cursor.
+//!
+//! The driver calls [`Client::handle`] for each input, and [`Client::handle_timeout`] when
 //! [`Client::next_deadline`] is reached (or at any time). After each call it drains
 //! [`Client::poll_output`] and executes the outputs in order. The first `handle_timeout` dials.
+//!
+//! A *token* is the credential with which the client attaches. The server renews it regularly, and
+//! says each time which events it has sent so far.
 
 mod request;
 mod upgrade;
@@ -81,14 +89,21 @@ use rooms::Rooms;
 use server_clock::ServerClock;
 use session::Session;
 
-/// The connection state.
+/// On a slow link, a request may take this many of the link's response times before it times out.
+const REQUEST_TIMEOUT_RESPONSE_TIMES: u32 = 30;
+
+/// How far the client has got in connecting to a server.
+///
+/// `probe_until` is set after a *hint*: the kernel's report that nothing listens at the server's
+/// port. A hint can be forged, so the server has until that time to prove that it is alive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Phase {
     /// There is no connection. The dialer decides when to dial next.
     Disconnected,
-    /// Waiting for a connection. Earlier dials may continue in the background.
+    /// Waiting for the connection that was dialled at `since`. Earlier dials may continue in the
+    /// background.
     Dialing { conn: Conn, addr: String, since: Time, probe_until: Option<Time> },
-    /// Waiting for the response to the attach.
+    /// Waiting for the response to the attach, which times out at `until`.
     Attaching { conn: Conn, addr: String, until: Time, probe_until: Option<Time> },
     /// A session is established.
     Attached(Session),
@@ -100,80 +115,107 @@ enum Phase {
 #[derive(Clone, Debug)]
 pub struct Client {
     config: Config,
-    /// Whether no user reads the output.
+    /// Whether a program uses this client, and no user reads it: see [`Self::unattended`].
     unattended: bool,
     /// The invitation presented to servers while there is no account.
     invitation: Option<Secret>,
     rng: Rng,
     phase: Phase,
+    /// The number in the most recent [`Conn`].
     last_conn: u64,
+    /// The number in the most recent [`RequestId`].
     last_request: u64,
+    /// The known servers, and when to dial each.
     dialer: Dialer,
+    /// The search for a server at a nearer location.
     sites: sites::Sites,
     /// The search for a better server, while the current one has no majority.
     search: Option<majority::Search>,
-    /// The connection whose server has said before its `Welcome` that it has no majority.
+    /// The connection whose server has said, before it answered the attach, that it has no
+    /// majority.
     cut_off_conn: Option<Conn>,
-    /// Whether the application was told that it has found none.
+    /// Whether the application was told that the client has found no server with a majority.
     is_cut_off: bool,
-    /// Whether nobody is looking.
+    /// Whether the application is in the background: see [`Self::set_background`].
     is_background: bool,
     /// How long the last dial took, and when it connected.
     dialled: (Duration, Time),
+    /// The account, once a server has reported it.
     account: Option<AccountId>,
+    /// The newest token. It is empty until the client has an account.
     token: Vec<u8>,
     /// The login or password reset to send before the next attach.
     login: Option<login::PendingLogin>,
+    /// Why the latest login was rejected, if it was.
     login_refusal: Option<ErrorReason>,
+    /// Why the client has ended, if a server refused it.
     end_reason: Option<ErrorReason>,
-    /// Whether to ask if the name is free before making an account.
+    /// Whether the client still has to ask if `nick` is free, before it creates an account.
     checks_name: bool,
+    /// The nickname to ask for at the next attach. `None` keeps the account's name.
     nick: Option<String>,
-    /// The key of the newest name change seen.
+    /// The key of the newest event seen that changes this account's nickname.
     named_at: Option<Key>,
-    /// The name assigned by the servers, as last reported to the application.
+    /// The nickname assigned by the servers, as last reported to the application.
     assigned_nick: String,
-    /// Everything delivered in the open rooms, as far as entries and responses prove it. A server
-    /// must have these events before it takes over the session, and need not deliver them again.
+    /// The events that the client has seen in its open rooms. A new server must have them before it
+    /// takes over the session, and need not deliver them again. The cursor advances with tokens,
+    /// and also with each entry, which implies the earlier ones of its log.
     cursor: Vector,
-    /// Like `cursor`, but only as far as tokens prove it. An entry proves less while a slow
-    /// client's entries are being dropped, because earlier drops from its log in another room are
-    /// announced after it.
+    /// The part of `cursor` that tokens have confirmed. The rest is not certain, because a server
+    /// drops entries for a slow client, and may announce that only after it has sent later ones.
+    /// `cursor` is then reset to `base`.
     base: Vector,
-    /// The value of `base` when this server was asked to take over the session.
+    /// The value of `base` when the client attached to its current server.
     attached_with: Vector,
+    /// The open rooms, and the entries that were recently delivered in each.
     rooms: Rooms,
     outbox: Outbox,
+    /// The unanswered requests, other than messages.
     requests: PendingRequests,
+    /// The answered requests, such as edits, whose effect is not replicated yet.
     changes: UnreplicatedChanges,
+    /// The unreplicated bans and other restrictions that go along to the next server.
     restrictions: Restrictions,
+    /// The refetches in progress, which read entries that the server dropped for this client.
     rereads: Refetches,
+    /// The recent edits, deletions and reactions, so that none is reported twice.
     updates: SeenUpdates,
-    /// The detailed reason for the next rejection.
+    /// The detailed reason for a rejection, which the server sends just before the rejection
+    /// itself.
     refused_for: Option<RefusalDetail>,
+    /// The detailed reasons for the failures that were reported to the application.
     refusals: Refusals,
+    /// The recent translatable texts: see [`Self::text_of`].
     texts: texts::RecentTexts,
+    /// The estimate of the servers' clock, from which the IDs of messages are generated.
     tip: ServerClock,
-    /// Whether the application knows that no server accepts messages.
+    /// Whether [`ClientEvent::Held`] has told the application that no server accepts messages.
     hold_reported: bool,
-    /// When the application was notified that the server was lost.
+    /// When the last server was lost, from which the length of the outage is computed.
     lost_at: Option<Time>,
     /// When the state machine last ran. A long gap means that the whole client was stalled.
     ran_at: Time,
+    /// The outputs that the driver has yet to take.
     outputs: VecDeque<Output>,
 }
 
 impl Client {
-    /// Creates a client. `seed` drives its message ids and jitter.
+    /// Creates a client. `seed` determines its random numbers, for message IDs and for jitter.
     pub fn new(config: Config, seed: u64) -> Self {
         let mut rng = Rng::new(seed);
         let dialer = Dialer::new(&config, &mut rng);
         let mut outbox = Outbox::new();
-        let mut tip = ServerClock::default();
+        let mut server_clock = ServerClock::default();
+
+        // Continue where the journal of an earlier client ends. New IDs must exceed the restored
+        // ones.
         let restrictions = config.journal.as_ref().map(Restrictions::restore).unwrap_or_default();
         if let Some(journal) = &config.journal {
-            let newest = outbox.restore(Time::default(), journal);
-            newest.into_iter().for_each(|mid| tip.used(mid));
+            let newest_mid = outbox.restore(Time::default(), journal);
+            if let Some(mid) = newest_mid {
+                server_clock.used(mid);
+            }
         }
 
         Self {
@@ -209,7 +251,7 @@ impl Client {
             refused_for: None,
             refusals: Refusals::default(),
             texts: texts::RecentTexts::default(),
-            tip,
+            tip: server_clock,
             hold_reported: false,
             lost_at: None,
             ran_at: Time::default(),
@@ -221,12 +263,14 @@ impl Client {
         }
     }
 
-    /// The code and arguments of an English text in a recent event or update. Older servers send no codes.
+    /// Finds the translatable form of an English text in a recent event or update. The result has
+    /// no code, and so can't be translated, if an older server sent the text.
     pub fn text_of(&self, english: &str) -> Text {
         self.texts.find(english)
     }
 
-    /// Recognises the reason in a recent event, if it is one that clients act on.
+    /// Classifies the English `reason` in a recent event. Returns `None` unless it is one of the
+    /// reasons that clients act on.
     pub fn cause_of(&self, reason: &str) -> Option<Cause> {
         Cause::of(&self.text_of(reason))
     }
@@ -239,9 +283,10 @@ impl Client {
         self
     }
 
-    /// Sets the secret of a link, for servers that admit no guests without one. An invitation is
-    /// used when the account is created. To join the room that it is for, also send
-    /// [`UseInvitation`]. An owner link admits whoever opens it.
+    /// Sets the secret from an invitation link, for servers that admit no guests without one. The
+    /// invitation is used when the account is created. To join the room that it is for, also send
+    /// [`UseInvitation`]. The secret from a link that appoints the cluster's owner admits a guest
+    /// too.
     ///
     /// [`UseInvitation`]: crate::features::invite::UseInvitation
     #[must_use]
@@ -260,8 +305,8 @@ impl Client {
         &self.cursor
     }
 
-    /// Whether entries that the server dropped are being refetched. They are delivered once all
-    /// have arrived.
+    /// Whether the client is refetching entries that the server dropped because the client was
+    /// slow. They are delivered once all have arrived.
     pub fn is_rereading(&self) -> bool {
         !self.rereads.is_empty()
     }
@@ -271,7 +316,7 @@ impl Client {
         self.account
     }
 
-    /// The account's name, as far as it is known.
+    /// The account's nickname, or an empty string until a server has reported it.
     pub fn called(&self) -> &str {
         &self.assigned_nick
     }
@@ -286,8 +331,8 @@ impl Client {
         self.outbox.ticket_of(mid)
     }
 
-    /// The id of a failed message that a server may still have accepted. If so, it will arrive with
-    /// that id.
+    /// The ID of the failed message with this ticket, if a server may have accepted the message all
+    /// the same. In that case it will arrive with this ID.
     pub fn given_up(&self, ticket: Ticket) -> Option<Mid> {
         self.outbox.given_up(ticket)
     }
@@ -300,17 +345,17 @@ impl Client {
         }
     }
 
-    /// The known servers with their names, including those of the last `Welcome`.
+    /// The known servers with their names, including those that the last server announced.
     pub fn servers(&self) -> Vec<ServerAddr> {
         self.dialer.named_servers()
     }
 
-    /// A room's name by its id, while it is open.
+    /// The name of an open room.
     pub fn room_name(&self, room: RoomId) -> Option<&str> {
         self.rooms.name(room)
     }
 
-    /// A room's name by its id, while it is open and for some time after.
+    /// The name of a room that is open, or was closed recently.
     pub fn known_room_name(&self, room: RoomId) -> Option<&str> {
         self.rooms.known_name(room)
     }
@@ -320,13 +365,14 @@ impl Client {
         &self.refusals
     }
 
-    /// How many more messages fit in the window of unacknowledged messages. A [`Command::Send`] far
-    /// beyond the window is rejected as busy.
+    /// How many more messages can be submitted before [`WINDOW_MAX`] of them are unacknowledged. A
+    /// [`Command::Send`] far beyond that is rejected as busy.
     pub fn sends_free(&self) -> usize {
         WINDOW_MAX.saturating_sub(self.outbox.unanswered())
     }
 
-    /// The number of unacknowledged messages, and the number not yet known to be replicated.
+    /// Counts this client's messages. Returns how many no server has acknowledged, and how many are
+    /// not known to be replicated. The second number includes the first.
     pub fn outstanding(&self) -> (usize, usize) {
         (self.outbox.unanswered(), self.outbox.len())
     }
@@ -336,8 +382,9 @@ impl Client {
         matches!(self.phase, Phase::Ended)
     }
 
-    /// Why the client has ended, if it was refused. After [`ErrorReason::LoginExpired`] and [`ErrorReason::SecondFactorRequired`], keep
-    /// the token and the journal: the messages can be sent once the user has logged in again.
+    /// Why the client has ended, if it was refused. After [`ErrorReason::LoginExpired`] and
+    /// [`ErrorReason::SecondFactorRequired`], keep the token and the journal: the messages can be
+    /// sent once the user has logged in again.
     pub const fn end_reason(&self) -> Option<ErrorReason> {
         self.end_reason
     }
@@ -347,11 +394,14 @@ impl Client {
         self.outputs.pop_front()
     }
 
-    /// Handles an input.
+    /// Handles a command from the application, or a report from the driver.
     pub fn handle(&mut self, now: Time, input: Input) {
         self.account_for_stall(now);
         match input {
             Input::Command(command) => self.on_command(now, command),
+
+            // A majority probe is an extra connection, which only asks another server whether it
+            // has a majority.
             Input::Connected(conn) if self.is_majority_probe(conn) => {
                 self.on_probe_connected(now, conn);
             }
@@ -363,9 +413,11 @@ impl Client {
             Input::Item(conn, item) if self.is_majority_probe(conn) => {
                 self.on_probe_item(now, conn, &item);
             }
+
             Input::Connected(conn) => self.on_connected(now, conn),
             Input::Disconnected(conn, reason) => self.on_disconnected(now, conn, reason),
             Input::Stranger(conn, reason) => self.on_untrusted_server(now, conn, reason),
+            // Part of an item has arrived.
             Input::Heard(conn) => {
                 self.on_progress(now, conn);
                 if let Some(session) = self.session(conn) {
@@ -380,10 +432,13 @@ impl Client {
             Input::Item(conn, item) => self.on_item(now, conn, item),
             Input::Hint(conn) => self.on_hint(now, conn),
             Input::Better(conn) => self.on_upgrade_available(now, conn),
+
+            // The driver has written a batch to the journal, or has failed to. Either way, messages
+            // no longer wait for it, and `pump` sends whatever is ready.
             Input::Kept(batch) => {
-                let safe = self.outbox.on_persisted(batch);
-                if !safe.is_empty() {
-                    self.emit(ClientEvent::Kept(safe));
+                let journaled_tickets = self.outbox.on_persisted(batch);
+                if !journaled_tickets.is_empty() {
+                    self.emit(ClientEvent::Kept(journaled_tickets));
                 }
                 self.pump(now);
             }
@@ -399,10 +454,11 @@ impl Client {
         self.flush_journal();
     }
 
-    /// Sets whether nobody is looking. An idle client then checks its server only every 25 seconds, and so notices a failure later.
+    /// Sets whether the application is in the background, where no user looks at it. An idle client
+    /// then pings its server only every 25 seconds, and so notices a failure later.
     pub fn set_background(&mut self, now: Time, is_background: bool) {
         self.is_background = is_background;
-        if let Some(search) = self.search.as_mut().filter(|_| !is_background) {
+        if !is_background && let Some(search) = &mut self.search {
             search.hurry(now);
         }
         self.update_resting(now);
@@ -413,15 +469,19 @@ impl Client {
         matches!(&self.phase, Phase::Attached(session) if session.is_resting)
     }
 
+    /// Recomputes whether the client [is resting](Self::is_resting).
     fn update_resting(&mut self, now: Time) {
         let is_resting = self.is_background
             && self.outbox.unanswered() == 0
             && self.requests.is_empty()
             && self.rereads.is_empty();
-        if let Phase::Attached(session) = &mut self.phase
-            && std::mem::replace(&mut session.is_resting, is_resting)
-            && !is_resting
-        {
+        let Phase::Attached(session) = &mut self.phase else { return };
+        let was_resting = session.is_resting;
+        session.is_resting = is_resting;
+
+        // The shorter timeouts apply from now. The long quiet of the rest must count neither as the
+        // server's silence nor as a stall of this client.
+        if was_resting && !is_resting {
             session.record_traffic(now);
             self.ran_at = now;
         }
@@ -429,19 +489,23 @@ impl Client {
 
     /// The request timeout, which is longer on a slow link.
     fn patience(&self) -> Duration {
-        let response = if let Phase::Attached(session) = &self.phase {
+        let response_time = if let Phase::Attached(session) = &self.phase {
             session.response_time()
         } else {
-            self.dialled.0
+            let (dial_time, _) = self.dialled;
+            dial_time
         };
-        self.config.timing.patience.max((response * 30).min(dial::PROGRESS_LIMIT))
+
+        let slow_link_timeout =
+            (response_time * REQUEST_TIMEOUT_RESPONSE_TIMES).min(dial::PROGRESS_LIMIT);
+        self.config.timing.patience.max(slow_link_timeout)
     }
 
-    /// Emits the pending journal records.
+    /// Asks the driver to write the records that are waiting for the journal.
     fn flush_journal(&mut self) {
         self.journal_restrictions();
-        if let Some((batch, notes)) = self.outbox.take_notes() {
-            self.outputs.push_back(Output::Keep(batch, notes));
+        if let Some((batch, records)) = self.outbox.take_notes() {
+            self.outputs.push_back(Output::Keep(batch, records));
         }
     }
 
@@ -456,6 +520,7 @@ impl Client {
             {
                 self.fail_over(now, LostWhy::Dead);
             }
+            // After the time `beside`, the next server is dialled while this dial continues.
             Phase::Dialing { since, .. } if *since + self.config.timing.beside <= now => {
                 self.fail_over(now, LostWhy::Silent);
             }
@@ -470,6 +535,9 @@ impl Client {
         for ticket in self.requests.expire(now) {
             self.emit(ClientEvent::Failed { ticket, failure: Failure::TimedOut });
         }
+
+        // After attaching to a cut-off server, the client sends nothing until `looks_until`, in
+        // case it finds a better one. End that wait if its time is up.
         if let Phase::Attached(session) = &mut self.phase {
             session.looks_until.take_if(|until| *until <= now);
         }
@@ -481,53 +549,64 @@ impl Client {
         self.flush_journal();
     }
 
-    /// When [`Self::handle_timeout`] is due.
+    /// When [`Self::handle_timeout`] is next due, or `None` if no timer is running.
     pub fn next_deadline(&self) -> Option<Time> {
-        let phase = match &self.phase {
+        let phase_deadline = match &self.phase {
             Phase::Disconnected => self.dialer.next_at(),
             Phase::Dialing { since, probe_until, .. } => {
-                [Some(*since + self.config.timing.beside), *probe_until].into_iter().flatten().min()
+                let next_dial_at = *since + self.config.timing.beside;
+                earliest([Some(next_dial_at), *probe_until])
             }
-            Phase::Attaching { until, probe_until, .. } => {
-                [Some(*until), *probe_until].into_iter().flatten().min()
-            }
-            // Nothing is sent meanwhile.
-            Phase::Attached(session @ Session { looks_until: Some(until), .. }) => {
-                let search = self.search.as_ref().map(|search| search.due);
-                search.into_iter().chain([session.next_deadline(&self.config.timing), *until]).min()
-            }
-            Phase::Attached(session) => [
-                Some(session.next_deadline(&self.config.timing)),
-                self.outbox.next_deadline().filter(|_| !self.restrictions.is_arriving()),
-                self.requests.retry_at(),
-                self.rereads.retry_at(),
-                self.sites.next_deadline(),
-                self.search.as_ref().map(|search| search.due),
-            ]
-            .into_iter()
-            .flatten()
-            .min(),
+            Phase::Attaching { until, probe_until, .. } => earliest([Some(*until), *probe_until]),
+            Phase::Attached(session) => self.attached_deadline(session),
             Phase::Ended => return None,
         };
-        let login = self.login.as_ref().and_then(login::PendingLogin::next_deadline);
-        [phase, login, self.requests.deadline()].into_iter().flatten().min()
+        let login_deadline = self.login.as_ref().and_then(login::PendingLogin::next_deadline);
+        earliest([phase_deadline, login_deadline, self.requests.deadline()])
     }
 
+    /// The earliest of the timers that run only while the client is attached.
+    fn attached_deadline(&self, session: &Session) -> Option<Time> {
+        let session_deadline = Some(session.next_deadline(&self.config.timing));
+        let search_deadline = self.search.as_ref().map(|search| search.due);
+
+        // Nothing is sent before `looks_until`, so the timers for sending don't count yet.
+        if session.looks_until.is_some() {
+            return earliest([search_deadline, session_deadline, session.looks_until]);
+        }
+
+        // Messages also wait until it is clear which restrictions a new server has.
+        let outbox_deadline =
+            if self.restrictions.is_arriving() { None } else { self.outbox.next_deadline() };
+        earliest([
+            session_deadline,
+            outbox_deadline,
+            self.requests.retry_at(),
+            self.rereads.retry_at(),
+            self.sites.next_deadline(),
+            search_deadline,
+        ])
+    }
+
+    /// Queues an event for the application.
     fn emit(&mut self, event: ClientEvent) {
         self.outputs.push_back(Output::Emit(event));
     }
 
+    /// Allocates the ID for a new request.
     fn request_id(&mut self) -> RequestId {
         self.last_request += 1;
         RequestId(self.last_request)
     }
 
-    /// Creates an id for a message or a change.
+    /// Creates an ID for a message or a change.
     fn new_mid(&mut self, now: Time) -> Mid {
         let mid = self.tip.next_mid(now, &mut self.rng);
-        // Until a server has reported the time, the id has no valid timestamp, so later ids need
+
+        // Until a server has reported the time, the ID has no valid timestamp, so later IDs need
         // not exceed it.
-        if self.tip.clock_ms(now) > 0 {
+        let is_clock_known = self.tip.clock_ms(now) > 0;
+        if is_clock_known {
             self.tip.used(mid);
         }
         mid
@@ -542,62 +621,42 @@ impl Client {
         }
     }
 
-    /// Avoids blaming the server for silence while this process was stalled (suspended, or blocked
-    /// by its application) or late. While attached, the state machine normally runs at least once
-    /// per ping interval.
+    /// Records that the state machine runs at `now`, and gives the server more time if it runs
+    /// late. This process may have been suspended, or blocked by its application, and the server
+    /// must not be blamed for the silence.
     fn account_for_stall(&mut self, now: Time) {
-        let ran_at = std::mem::replace(&mut self.ran_at, now);
-        if now == ran_at {
-            return; // another item of the same read
+        let previous_run = std::mem::replace(&mut self.ran_at, now);
+        if now == previous_run {
+            return; // This input arrived together with the previous one.
         }
 
+        // A short delay extends the server's timeout in proportion.
         let timing = &self.config.timing;
         let Phase::Attached(session) = &mut self.phase else { return };
-        session.add_grace(now, timing, ran_at);
-        if now.since(ran_at) > timing.silence / 2 + (session.ping_period(timing) - timing.ping) {
+        session.add_grace(now, timing, previous_run);
+
+        // A long stall restarts the timeout. The client normally runs at least once per ping
+        // period, so the threshold grows with that period on a slow link or during a rest.
+        let extra_ping_period = session.ping_period(timing) - timing.ping;
+        let stall_threshold = timing.silence / 2 + extra_ping_period;
+        if now.since(previous_run) > stall_threshold {
             session.record_traffic(now);
             self.ping(now);
         }
     }
 
+    /// Queues a request for the driver to send on `conn`.
     fn send(&mut self, conn: Conn, request: Request) {
         self.outputs.push_back(Output::Request(conn, request));
     }
 
+    /// Handles an item from a server. Items on any connection but the current one are ignored.
     fn on_item(&mut self, now: Time, conn: Conn, item: Item) {
-        if let Phase::Attaching { conn: attaching, probe_until, .. } = &mut self.phase {
-            if *attaching == conn {
+        if let Phase::Attaching { conn: attaching_conn, probe_until, .. } = &mut self.phase {
+            if *attaching_conn == conn {
                 // Any item proves that the server is alive.
                 *probe_until = None;
-                match item {
-                    Item::Welcome(welcome) => self.on_welcome(now, conn, welcome),
-                    Item::Refused(refused) if self.login.is_some() => {
-                        self.on_login_refused(now, conn, refused);
-                    }
-                    // This server predates the name check.
-                    Item::Refused(refused)
-                        if self.checks_name && refused.code == Code::Protocol =>
-                    {
-                        self.checks_name = false;
-                        self.fail_over(now, LostWhy::Leaving);
-                    }
-                    Item::Refused(refused) => self.on_attach_refused(now, refused),
-                    Item::Done(_) if self.checks_name => {
-                        self.checks_name = false;
-                        self.attach_now(now, conn);
-                    }
-                    Item::Token(token) => self.token = token.token,
-                    Item::Fact(update) if self.texts.on_update(&update) => {}
-                    Item::Fact(update) if update.number == MajorityStatus::NUMBER => {
-                        self.cut_off_conn = Some(conn);
-                    }
-                    Item::Fact(update) => {
-                        self.rooms.on_update(&update);
-                        self.on_update_before_attach(now, conn, &update);
-                    }
-                    Item::Leaving(moving) => self.on_leaving(now, &moving),
-                    _ => {}
-                }
+                self.on_item_while_attaching(now, conn, item);
             }
             return;
         }
@@ -606,6 +665,51 @@ impl Client {
         session.record_traffic(now);
         self.on_session_item(now, item);
     }
+
+    /// Handles an item before the session has begun. The server is answering the attach, or a login
+    /// or name check that precedes the attach.
+    fn on_item_while_attaching(&mut self, now: Time, conn: Conn, item: Item) {
+        match item {
+            Item::Welcome(welcome) => self.on_welcome(now, conn, welcome),
+            Item::Refused(refused) if self.login.is_some() => {
+                self.on_login_refused(now, conn, refused);
+            }
+            // This server is too old for the name check, so connect again without the check.
+            Item::Refused(refused) if self.checks_name && refused.code == Code::Protocol => {
+                self.checks_name = false;
+                self.fail_over(now, LostWhy::Leaving);
+            }
+            Item::Refused(refused) => self.on_attach_refused(now, refused),
+            // The name check has found the name to be free.
+            Item::Done(_) if self.checks_name => {
+                self.checks_name = false;
+                self.attach_now(now, conn);
+            }
+            Item::Token(renewed) => self.token = renewed.token,
+            Item::Fact(update) => {
+                // A text code only says how to translate the English in the next item.
+                let was_text_code = self.texts.on_update(&update);
+                if was_text_code {
+                    return;
+                }
+
+                // Before the session, a server reports its majority status only if it is cut off.
+                if update.number == MajorityStatus::NUMBER {
+                    self.cut_off_conn = Some(conn);
+                } else {
+                    self.rooms.on_update(&update);
+                    self.on_update_before_attach(now, conn, &update);
+                }
+            }
+            Item::Leaving(moving) => self.on_leaving(now, &moving),
+            _ => {}
+        }
+    }
+}
+
+/// The earliest of the deadlines that are set.
+fn earliest<const N: usize>(deadlines: [Option<Time>; N]) -> Option<Time> {
+    deadlines.into_iter().flatten().min()
 }
 
 #[cfg(test)]

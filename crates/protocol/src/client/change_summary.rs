@@ -1,8 +1,14 @@
-//! Summarises a change: a request that modifies something, such as a ban or an edit.
+//! Summarises a *change*: a request that modifies something, such as a ban or an edit.
 //!
-//! The client keeps a summary of each change that is not replicated yet (see `changes.rs`). The
-//! summary describes the change to the user if it is lost. It also says which messages rely on the
-//! change, as messages sent after a ban rely on the banned user not reading them.
+//! The client keeps a [`ChangeSummary`] of each change that is not replicated yet (see
+//! `changes.rs`). The summary has two uses:
+//!
+//! - If the change is lost, the summary describes it to the user, as in "a ban in #lobby (bob)".
+//! - It says which messages are the change's *dependents*. For example, messages that follow a ban
+//!   rely on the banned user not reading them, so they must not go to a server that lacks the ban.
+//!
+//! A request is either a *legacy* request from the first release, which is a plain enum, or a
+//! feature request, which the client holds as a number and an encoded payload.
 
 use super::request::{ClientRequest, OutgoingRequest};
 use super::rooms::Rooms;
@@ -38,7 +44,7 @@ use crate::types::translatable::Text;
 
 /// The kind of a change. [`ChangeSummary::text`] has the words for each kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Subject {
+enum ChangeKind {
     Ban,
     LiftedBan,
     Kick,
@@ -49,10 +55,12 @@ enum Subject {
     Profile,
     Role,
     Membership,
+    /// Making a room private.
     Privacy,
     Settings,
     Topic,
     Pin,
+    /// A scheduled message or a reminder.
     Plan,
     Vote,
     Edit,
@@ -61,31 +69,37 @@ enum Subject {
     Other,
 }
 
+/// What a change does, where, and to whom.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct ChangeSummary {
-    subject: Subject,
+    kind: ChangeKind,
+    /// The affected room, or `None` if the change is not about a known room.
     room: Option<RoomId>,
     /// The nickname of the affected user, if the request has it.
     user: Option<String>,
     /// Whether the change may stop someone from reading.
-    restricts: bool,
+    is_restriction: bool,
 }
 
 impl ChangeSummary {
-    pub(super) const OTHER: Self = Self::new(Subject::Other, None);
+    /// The summary of a change about which nothing specific is known.
+    pub(super) const OTHER: Self = Self::new(ChangeKind::Other, None);
 
-    const fn new(subject: Subject, room: Option<RoomId>) -> Self {
-        Self { subject, room, user: None, restricts: false }
+    /// A change that takes nobody's read access away.
+    const fn new(kind: ChangeKind, room: Option<RoomId>) -> Self {
+        Self { kind, room, user: None, is_restriction: false }
     }
 
-    const fn restriction(subject: Subject, room: Option<RoomId>) -> Self {
-        Self { subject, room, user: None, restricts: true }
+    /// A change that may stop someone from reading.
+    const fn restriction(kind: ChangeKind, room: Option<RoomId>) -> Self {
+        Self { kind, room, user: None, is_restriction: true }
     }
 
-    fn about(self, nick: &str) -> Self {
+    fn with_user(self, nick: &str) -> Self {
         Self { user: Some(nick.to_owned()), ..self }
     }
 
+    /// Summarises any request. `rooms` supplies the ID of a room that the request has only by name.
     pub(super) fn of(request: &OutgoingRequest, rooms: &Rooms) -> Self {
         match request.as_legacy() {
             Some(legacy) => Self::of_legacy(legacy, rooms),
@@ -97,100 +111,109 @@ impl ChangeSummary {
 
     /// Summarises a request from the first release, which predates feature requests.
     fn of_legacy(request: &ClientRequest, rooms: &Rooms) -> Self {
-        let id_of = |name: &str| Some(rooms.id_of(name));
+        let room_id = |name: &str| Some(rooms.id_of(name));
         match request {
             ClientRequest::Kick { room, nick, .. } => {
-                Self::restriction(Subject::Kick, id_of(room)).about(nick)
+                Self::restriction(ChangeKind::Kick, room_id(room)).with_user(nick)
             }
             ClientRequest::Role { room, nick, .. } => {
-                Self::new(Subject::Role, id_of(room)).about(nick)
+                Self::new(ChangeKind::Role, room_id(room)).with_user(nick)
             }
-            ClientRequest::Topic { room, .. } => Self::new(Subject::Topic, id_of(room)),
-            ClientRequest::Keep { room, .. } => Self::new(Subject::Settings, id_of(room)),
+            ClientRequest::Topic { room, .. } => Self::new(ChangeKind::Topic, room_id(room)),
+            // `Keep` sets how long the room retains its messages.
+            ClientRequest::Keep { room, .. } => Self::new(ChangeKind::Settings, room_id(room)),
             ClientRequest::Open { room, .. } | ClientRequest::Close { room, .. } => {
-                Self::new(Subject::Membership, id_of(room))
+                Self::new(ChangeKind::Membership, room_id(room))
             }
-            ClientRequest::Nick { .. } => Self::new(Subject::Profile, None),
+            ClientRequest::Nick { .. } => Self::new(ChangeKind::Profile, None),
             _ => Self::OTHER,
         }
     }
 
+    /// Summarises a feature request that changes a room or one of its messages. Returns `None` for
+    /// any other request.
     fn of_room_feature(request: &OutgoingRequest, rooms: &Rooms) -> Option<Self> {
-        if let Some(Ban { room, whom, sentence }) = decode(request) {
-            let summary = match sentence {
-                BanAction::Banned { .. } => Self::restriction(Subject::Ban, Some(room)),
-                BanAction::Lifted => Self::new(Subject::LiftedBan, Some(room)),
+        if let Some(Ban { room, whom: target, sentence: action }) = decode(request) {
+            let summary = match action {
+                BanAction::Banned { .. } => Self::restriction(ChangeKind::Ban, Some(room)),
+                BanAction::Lifted => Self::new(ChangeKind::LiftedBan, Some(room)),
             };
-            return Some(match whom {
-                UserRef::Nick(nick) => summary.about(&nick),
+            return Some(match target {
+                UserRef::Nick(nick) => summary.with_user(&nick),
                 UserRef::Account(_) => summary,
             });
         }
-        if let Some(SetRoom { room, door, .. }) = decode(request) {
-            return Some(match door {
-                Some(Door::Invited) => Self::restriction(Subject::Privacy, Some(room)),
-                _ => Self::new(Subject::Settings, Some(room)),
+        if let Some(SetRoom { room, door: join_policy, .. }) = decode(request) {
+            return Some(match join_policy {
+                Some(Door::Invited) => Self::restriction(ChangeKind::Privacy, Some(room)),
+                _ => Self::new(ChangeKind::Settings, Some(room)),
             });
         }
-        if let Some(SetRoomMode { mut room, .. }) = decode(request) {
-            let room = rooms.resolve(&mut room).unwrap_or_else(|| rooms.id_of(&room));
-            return Some(Self::restriction(Subject::Settings, Some(room)));
+
+        // A mode, such as a ban mask, may lock users out. The request has the room's name, which
+        // may contain its ID. If `resolve` finds no ID, `id_of` guesses one.
+        if let Some(SetRoomMode { room: mut name, .. }) = decode(request) {
+            let room = rooms.resolve(&mut name).unwrap_or_else(|| rooms.id_of(&name));
+            return Some(Self::restriction(ChangeKind::Settings, Some(room)));
         }
 
         if let Some(EditMessage { message, .. }) = decode(request) {
-            return Some(Self::new(Subject::Edit, Some(message.room)));
+            return Some(Self::new(ChangeKind::Edit, Some(message.room)));
         }
         if let Some(DeleteMessage { message }) = decode(request) {
-            return Some(Self::new(Subject::Deletion, Some(message.room)));
+            return Some(Self::new(ChangeKind::Deletion, Some(message.room)));
         }
         if let Some(React { message, .. }) = decode(request) {
-            return Some(Self::new(Subject::Reaction, Some(message.room)));
+            return Some(Self::new(ChangeKind::Reaction, Some(message.room)));
         }
 
         let (number, payload) = number_and_payload(request)?;
-        let subject = match number {
-            RenameRoom::NUMBER | DeleteRoom::NUMBER | SetArchived::NUMBER => Subject::Settings,
-            Appoint::NUMBER | TransferRoom::NUMBER | SetReadOnly::NUMBER => Subject::Role,
-            AddMember::NUMBER | AdmitUser::NUMBER => Subject::Membership,
-            Pin::NUMBER => Subject::Pin,
+        let kind = match number {
+            RenameRoom::NUMBER | DeleteRoom::NUMBER | SetArchived::NUMBER => ChangeKind::Settings,
+            Appoint::NUMBER | TransferRoom::NUMBER | SetReadOnly::NUMBER => ChangeKind::Role,
+            AddMember::NUMBER | AdmitUser::NUMBER => ChangeKind::Membership,
+            Pin::NUMBER => ChangeKind::Pin,
             _ => return None,
         };
 
         // The first field of each of these requests is its room, so only that is decoded.
         let room: Option<RoomId> = postcard::from_bytes(payload).ok();
-        Some(Self::new(subject, room))
+        Some(Self::new(kind, room))
     }
 
+    /// Summarises a feature request whose summary has no room, such as a suspension. Returns `None`
+    /// for a request that has no specific summary.
     fn of_other_feature(request: &OutgoingRequest) -> Option<Self> {
         if let Some(Suspend { term, .. }) = decode(request) {
             return Some(match term {
-                Term::Over => Self::new(Subject::LiftedSuspension, None),
-                Term::Until(_) | Term::ForGood => Self::restriction(Subject::Suspension, None),
+                Term::Over => Self::new(ChangeKind::LiftedSuspension, None),
+                Term::Until(_) | Term::ForGood => Self::restriction(ChangeKind::Suspension, None),
             });
         }
 
         let (number, _) = number_and_payload(request)?;
         Some(match number {
             RevokeDevice::NUMBER | RevokeApiToken::NUMBER => {
-                Self::restriction(Subject::Revocation, None)
+                Self::restriction(ChangeKind::Revocation, None)
             }
+            // Revoking these links ends nobody's access to messages.
             RevokeWebhook::NUMBER | RevokeInvitations::NUMBER => {
-                Self::new(Subject::Revocation, None)
+                Self::new(ChangeKind::Revocation, None)
             }
             ChangePassword::NUMBER | DeleteAccount::NUMBER | SetExternal::NUMBER => {
-                Self::restriction(Subject::Account, None)
+                Self::restriction(ChangeKind::Account, None)
             }
-            UpdateProfile::NUMBER => Self::new(Subject::Profile, None),
-            ScheduleMessage::NUMBER | SetReminder::NUMBER => Self::new(Subject::Plan, None),
-            Vote::NUMBER => Self::new(Subject::Vote, None),
+            UpdateProfile::NUMBER => Self::new(ChangeKind::Profile, None),
+            ScheduleMessage::NUMBER | SetReminder::NUMBER => Self::new(ChangeKind::Plan, None),
+            Vote::NUMBER => Self::new(ChangeKind::Vote, None),
             _ => return None,
         })
     }
 
-    /// Estimates which messages rely on the change. A server of the current version reports them
-    /// itself, and more precisely.
+    /// Estimates which messages rely on the change. The estimate is only used with an older server,
+    /// because a current one reports the dependents itself, and more precisely.
     pub(super) fn dependents(&self) -> Dependents {
-        if !self.restricts {
+        if !self.is_restriction {
             return Dependents::None;
         }
         match self.room {
@@ -201,33 +224,35 @@ impl ChangeSummary {
 
     /// Describes the change to the user, for example as "a ban in #lobby (bob)".
     pub(super) fn text(&self, rooms: &Rooms) -> Text {
-        let change = match self.subject {
-            Subject::Ban => text!("change-ban", "a ban"),
-            Subject::LiftedBan => text!("change-lifted-ban", "the lifting of a ban"),
-            Subject::Kick => text!("change-kick", "the removal of a member"),
-            Subject::Suspension => text!("change-suspension", "a suspension"),
-            Subject::LiftedSuspension => {
+        let change = match self.kind {
+            ChangeKind::Ban => text!("change-ban", "a ban"),
+            ChangeKind::LiftedBan => text!("change-lifted-ban", "the lifting of a ban"),
+            ChangeKind::Kick => text!("change-kick", "the removal of a member"),
+            ChangeKind::Suspension => text!("change-suspension", "a suspension"),
+            ChangeKind::LiftedSuspension => {
                 text!("change-lifted-suspension", "the lifting of a suspension")
             }
-            Subject::Revocation => {
+            ChangeKind::Revocation => {
                 text!("change-revocation", "the revocation of a login, a token or a link")
             }
-            Subject::Account => text!("change-account", "a change to an account or its password"),
-            Subject::Profile => text!("change-profile", "a change to your name or profile"),
-            Subject::Role => text!("change-role", "a change to a member's role"),
-            Subject::Membership => {
+            ChangeKind::Account => {
+                text!("change-account", "a change to an account or its password")
+            }
+            ChangeKind::Profile => text!("change-profile", "a change to your name or profile"),
+            ChangeKind::Role => text!("change-role", "a change to a member's role"),
+            ChangeKind::Membership => {
                 text!("change-membership", "joining, leaving or adding a member")
             }
-            Subject::Privacy => text!("change-privacy", "the change to a private room"),
-            Subject::Settings => text!("change-settings", "a change to the settings"),
-            Subject::Topic => text!("change-topic", "a new topic"),
-            Subject::Pin => text!("change-pin", "a change to the pinned messages"),
-            Subject::Plan => text!("change-plan", "a scheduled message or a reminder"),
-            Subject::Vote => text!("change-vote", "a vote"),
-            Subject::Edit => text!("change-edit", "an edit of a message"),
-            Subject::Deletion => text!("change-deletion", "the deletion of a message"),
-            Subject::Reaction => text!("change-reaction", "a reaction"),
-            Subject::Other => text!("change-other", "another change of yours"),
+            ChangeKind::Privacy => text!("change-privacy", "the change to a private room"),
+            ChangeKind::Settings => text!("change-settings", "a change to the settings"),
+            ChangeKind::Topic => text!("change-topic", "a new topic"),
+            ChangeKind::Pin => text!("change-pin", "a change to the pinned messages"),
+            ChangeKind::Plan => text!("change-plan", "a scheduled message or a reminder"),
+            ChangeKind::Vote => text!("change-vote", "a vote"),
+            ChangeKind::Edit => text!("change-edit", "an edit of a message"),
+            ChangeKind::Deletion => text!("change-deletion", "the deletion of a message"),
+            ChangeKind::Reaction => text!("change-reaction", "a reaction"),
+            ChangeKind::Other => text!("change-other", "another change of yours"),
         };
 
         let change = match self.room.and_then(|room| rooms.known_name(room)) {
@@ -241,7 +266,7 @@ impl ChangeSummary {
     }
 }
 
-/// Returns `None` unless this is a feature request.
+/// Returns a feature request's number and its encoded payload, or `None` for a legacy request.
 fn number_and_payload(request: &OutgoingRequest) -> Option<(u16, &[u8])> {
     match request {
         OutgoingRequest::Feature { number, payload, .. } => Some((*number, payload)),
@@ -249,7 +274,8 @@ fn number_and_payload(request: &OutgoingRequest) -> Option<(u16, &[u8])> {
     }
 }
 
-/// Decodes the request if it is an `F`.
+/// Decodes the request as the feature `F`. Returns `None` if it is another request. The callers'
+/// patterns select `F`.
 fn decode<F: Feature>(request: &OutgoingRequest) -> Option<F> {
     let (number, payload) = number_and_payload(request)?;
     if number != F::NUMBER {

@@ -1,9 +1,18 @@
-//! Tracks the client's changes, such as edits and bans, until they are known to be replicated.
+//! Tracks the client's changes until they are known to be replicated. A *change* is a request that
+//! writes something other than a message, such as an edit or a ban.
 //!
-//! After a failover, edits, deletions and reactions are sent again. They keep their original IDs,
-//! so a later change still wins. Restrictions, such as bans, are taken along too: see
-//! `restrictions.rs`. Resending anything else could undo a later change, so the client only watches
-//! it, and notifies the user if it is lost.
+//! The server reports on each change in up to three [`ChangeStatus`] updates:
+//!
+//! - Without a level: the server has accepted the change. Tracking starts here.
+//! - [`Level::Stored`]: the change is *overdue*, because replication takes too long or has no
+//!   majority. The application is told, so that it can warn the user.
+//! - [`Level::Replicated`]: the change is safe, and tracking ends.
+//!
+//! After a failover, the client asks the new server to *watch* each change, which means to go on
+//! reporting its status. It also resends edits, deletions and reactions. They keep their original
+//! IDs, so a later change still wins. Restrictions, such as bans, are taken along by
+//! `restrictions.rs`. Resending anything else could undo a later change, so the client only
+//! notifies the user if such a change is lost.
 
 use std::collections::BTreeMap;
 
@@ -23,28 +32,32 @@ use crate::wire::session::{CHANGE_STATUS_SINCE, Level};
 /// The maximum number of changes that are tracked. One more replaces the oldest.
 const CHANGES_MAX: usize = 512;
 
+/// A change that a server has accepted, and that is not known to be replicated.
 #[derive(Clone, Debug)]
 struct Change {
     /// The key of the change's last event.
     key: Key,
-    /// Whether the change was reported as only stored, and not yet replicated.
+    /// Whether the change's status has been [`Level::Stored`].
     is_overdue: bool,
     summary: ChangeSummary,
-    /// The request, if it is safe to send again.
-    request: Option<OutgoingRequest>,
+    /// The request to send to the next server, or `None` if it is not safe to resend.
+    resendable_request: Option<OutgoingRequest>,
 }
 
+/// All changes that the client is tracking.
 #[derive(Clone, Debug, Default)]
 pub(super) struct UnreplicatedChanges {
     /// The account that made the changes.
     account: Option<AccountId>,
-    all: BTreeMap<Mid, Change>,
-    /// The last change that was reported as lost in this session. Equal losses in a row are
-    /// reported only once.
+    /// The changes. An ID begins with a time, so the oldest comes first.
+    by_mid: BTreeMap<Mid, Change>,
+    /// The last change that was lost in this session. The user gets only one notice for several
+    /// losses in a row that have the same summary.
     last_lost: Option<ChangeSummary>,
 }
 
 impl OutgoingRequest {
+    /// Whether the request can go to another server without undoing a later change.
     const fn is_safe_to_resend(&self) -> bool {
         matches!(
             self,
@@ -57,13 +70,15 @@ impl OutgoingRequest {
 }
 
 impl Client {
-    /// The lowest level of this client's changes, or `None` until the server has reported it.
+    /// How durable this client's changes are. Returns [`Level::Stored`] if any change has been
+    /// reported as overdue, and [`Level::Replicated`] if all are replicated. Returns `None` while
+    /// changes are on their way, but none is overdue.
     pub fn change_level(&self) -> Option<Level> {
-        let all = &self.changes.all;
-        if all.values().any(|change| change.is_overdue) {
+        let changes = &self.changes.by_mid;
+        if changes.values().any(|change| change.is_overdue) {
             return Some(Level::Stored);
         }
-        all.is_empty().then_some(Level::Replicated)
+        changes.is_empty().then_some(Level::Replicated)
     }
 
     /// Records a change's status. The application is notified when a change becomes overdue, and
@@ -72,17 +87,19 @@ impl Client {
         let ChangeStatus { mid, key, level } = status;
 
         // The first status has no level. It only says that the server has accepted the change.
-        if level.is_none() && !self.changes.all.contains_key(&mid) {
+        if level.is_none() && !self.changes.by_mid.contains_key(&mid) {
             self.track_change(mid, key);
         }
 
-        // A change can have several events, and only the last one counts.
-        let Some(change) = self.changes.all.get_mut(&mid) else { return };
-        if change.key.origin == key.origin && change.key.seq > key.seq {
+        // A change can write several events, and only the last one counts. Within one server's log
+        // (`origin`), a lower sequence number means an earlier event.
+        let Some(change) = self.changes.by_mid.get_mut(&mid) else { return };
+        let is_about_earlier_event = key.origin == change.key.origin && key.seq < change.key.seq;
+        if is_about_earlier_event {
             return;
         }
 
-        let should_notify = match level {
+        let should_tell_application = match level {
             None => {
                 change.key = key;
                 false
@@ -94,39 +111,51 @@ impl Client {
             }
             Some(Level::Replicated) => {
                 let was_overdue = change.is_overdue;
-                self.changes.all.remove(&mid);
+                self.changes.by_mid.remove(&mid);
+                // The level stays `Stored` while another change is overdue.
                 was_overdue && self.change_level() != Some(Level::Stored)
             }
         };
-        if should_notify {
+        if should_tell_application {
             self.outputs.push_back(Output::Tell(status.to_raw()));
         }
     }
 
+    /// Starts to track the change `mid`, whose event has this key.
     fn track_change(&mut self, mid: Mid, key: Key) {
+        // The first status precedes the response, so the request is normally still pending.
         let request = self.requests.change(mid);
         let summary = match request {
             Some(request) => ChangeSummary::of(request, &self.rooms),
             None => ChangeSummary::OTHER,
         };
-        let request = request.filter(|request| request.is_safe_to_resend()).cloned();
+        let resendable_request = request.filter(|request| request.is_safe_to_resend()).cloned();
 
-        if self.changes.all.len() >= CHANGES_MAX {
-            self.changes.all.pop_first();
+        if self.changes.by_mid.len() >= CHANGES_MAX {
+            self.changes.by_mid.pop_first();
         }
+
+        // An older server doesn't say which changes are restrictions, so the summary has to.
         self.assume_restriction(key, summary.dependents());
-        self.changes.all.insert(mid, Change { key, is_overdue: false, summary, request });
+        self.changes
+            .by_mid
+            .insert(mid, Change { key, is_overdue: false, summary, resendable_request });
     }
 
+    /// Handles the report that no server has a change any more. Stops tracking the change, and
+    /// notifies the user.
     pub(super) fn on_change_lost(&mut self, lost: ChangeLost) {
-        // The application may still show what the change did.
+        // Pass the report on, because the application may still be showing the change's effect.
         self.outputs.push_back(Output::Tell(lost.to_raw()));
 
+        // Remove the first change with that key. `extract_if` removes only what it yields.
         let is_lost = |_: &Mid, change: &mut Change| change.key == lost.key;
-        let Some((_, change)) = self.changes.all.extract_if(.., is_lost).next() else { return };
+        let removed = self.changes.by_mid.extract_if(.., is_lost).next();
+        let Some((_, change)) = removed else { return };
 
-        let previous = self.changes.last_lost.replace(change.summary.clone());
-        if previous.as_ref() != Some(&change.summary) {
+        let is_repetition = self.changes.last_lost.as_ref() == Some(&change.summary);
+        self.changes.last_lost = Some(change.summary.clone());
+        if !is_repetition {
             self.notify(text!(
                 "change-lost",
                 "this was lost with a server's disk, so do it again if you still want it: {change}",
@@ -135,20 +164,26 @@ impl Client {
         }
     }
 
-    /// Asks a new server of version `minor` to watch the changes, and resends those that are safe
-    /// to resend.
+    /// Asks a new server to watch the changes, and resends those that are safe to resend. `minor`
+    /// is that server's minor version of the protocol.
     pub(super) fn resume_changes(&mut self, now: Time, minor: u16) {
         let is_same_account = self.changes.account == self.account;
         self.changes.account = self.account;
         self.changes.last_lost = None;
 
-        // A request that is still unanswered will be sent again, and its change is then tracked
-        // anew.
-        self.changes.all.retain(|mid, _| is_same_account && self.requests.change(*mid).is_none());
+        // Forget the changes of a previous account. Also forget a change whose request is still
+        // unanswered: it will be sent again anyway, and is then tracked anew.
+        self.changes.by_mid.retain(|mid, _| {
+            let is_unanswered = self.requests.change(*mid).is_some();
+            is_same_account && !is_unanswered
+        });
 
-        // An edit has text, which must not reach a server that lacks a restriction.
+        // Resend nothing if the new server lacks a restriction. It could show the text of an edit
+        // to a user who is banned.
         let is_holding_back = self.restrictions.is_any_missing();
-        if is_holding_back && self.changes.all.values().any(|change| change.request.is_some()) {
+        let is_any_resendable =
+            self.changes.by_mid.values().any(|change| change.resendable_request.is_some());
+        if is_holding_back && is_any_resendable {
             self.notify(text!(
                 "changes-held-back",
                 "your recent edits, deletions and reactions will only be delivered when your last server is back"
@@ -156,19 +191,28 @@ impl Client {
         }
 
         let can_resend = !is_holding_back && !bug!(ChangeNotResent);
-        for (mid, Change { key, request, .. }) in self.changes.all.clone() {
+        for (mid, Change { key, resendable_request, .. }) in self.changes.by_mid.clone() {
+            // These are the client's own requests, so they have no ticket. Neither names a room
+            // that would need resolving.
+            let ticket = None;
+            let room = None;
+
             if minor >= CHANGE_STATUS_SINCE {
                 let id = self.request_id();
                 let watch = OutgoingRequest::feature(&WatchChange { mid, key }, mid);
-                self.requests.insert(id, None, watch, None, None);
+                let deadline = None;
+                self.requests.insert(id, ticket, watch, room, deadline);
             } else {
                 // An older server cannot report the status, so the change counts as overdue.
                 self.on_change_status(ChangeStatus::new(mid, key, Some(Level::Stored)));
             }
 
-            if can_resend && let Some(request) = request {
+            if can_resend && let Some(request) = resendable_request {
                 let id = self.request_id();
-                self.requests.insert(id, None, request, None, Some(now + self.patience()));
+                let deadline = Some(now + self.patience());
+                self.requests.insert(id, ticket, request, room, deadline);
+
+                // The request may be about a message that is being resent too.
                 self.requests.order_after_messages(id, self.outbox.last_submitted());
             }
         }
