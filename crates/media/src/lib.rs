@@ -1,6 +1,18 @@
 //! Forwards the audio and video of calls between browsers and servers, on a thread of its own.
 //!
-//! It knows nothing of users or rooms. The core gives it a [`MediaPlan`], and it drops whatever that doesn't list.
+//! Each browser in a call has a WebRTC connection to its own server. Servers pass the media on to
+//! each other over *links*, the QUIC connections that they also use for replication.
+//!
+//! This crate knows nothing of users or permissions. The server's core decides who receives what,
+//! and lists that in a [`MediaPlan`]. The media thread forwards what the plan lists, drops the
+//! rest, and reports back with [`MediaEvent`]s.
+//!
+//! A browser asks for a connection with an *offer*, which is a text in the Session Description
+//! Protocol (SDP). The media thread replies with an *answer*, which includes the [`Addresses`] to
+//! which the browser can send its packets.
+//!
+//! This file has [`Media`], the handle through which the rest of the server talks to the thread.
+//! The thread's loop is in `router.rs`.
 
 mod browser;
 mod crypto;
@@ -27,63 +39,79 @@ use prometheus_client::metrics::gauge::Gauge;
 
 use router::Router;
 
-/// The most packets that wait for the thread. Further ones are dropped.
+/// The maximum number of packets that wait for the media thread. Further packets are dropped.
 const PACKETS_MAX: usize = 4096;
 
 /// Where browsers can reach this server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Addresses {
-    /// The port of QUIC.
+    /// The addresses of the UDP port, which media shares with QUIC.
     pub udp: Vec<SocketAddr>,
-    /// The ports of the web app.
+    /// The addresses of the web app's TCP ports, for networks that block UDP.
     pub tcp: Vec<SocketAddr>,
 }
 
 impl Addresses {
-    fn with(mut self, more: Self) -> Self {
-        for (own, more) in [(&mut self.udp, more.udp), (&mut self.tcp, more.tcp)] {
-            let new: Vec<_> = more.into_iter().filter(|address| !own.contains(address)).collect();
-            own.extend(new);
+    /// Appends the addresses of `other` that are not listed yet.
+    fn merged_with(mut self, other: Self) -> Self {
+        for (listed, candidates) in [(&mut self.udp, other.udp), (&mut self.tcp, other.tcp)] {
+            let missing: Vec<_> =
+                candidates.into_iter().filter(|address| !listed.contains(address)).collect();
+            listed.extend(missing);
         }
         self
     }
 }
 
-/// Lists the ports that are open on one of this machine's own addresses.
+/// A function that takes one of this machine's IP addresses, and lists the ports that are open for
+/// media on it.
 type AddressesAt = Box<dyn Fn(IpAddr) -> Addresses + Send>;
 
-/// What has happened in this run. Clones share their values.
+/// The metrics of the media thread since the server started. Clones share their values.
 #[derive(Clone, Debug, Default)]
 pub struct Statistics {
-    /// Open connections of browsers.
+    /// The number of browsers whose connection is established.
     pub connections: Gauge,
-    /// Connections through which no packet came.
+    /// The number of browsers' connections that could not be established.
     pub failures: Counter,
-    /// Connections through which no packet came, since the last that worked.
+    /// The number of failures that suggest a fault on this server, because no connection worked in
+    /// the hour before them. A working connection resets it, and so does an hour without failures.
     pub failures_in_a_row: Gauge,
-    /// Packets that were sent to browsers and servers.
+    /// The number of packets that were sent to browsers and servers.
     pub forwarded: Counter,
-    /// Packets that were dropped because the thread was behind.
+    /// The number of packets that were dropped because too many were waiting for the thread.
     pub dropped: Counter,
-    /// Links on which something is left out.
+    /// The number of links that are so slow that some media is left out on them.
     pub slow_links: Gauge,
 }
 
+/// A message to the media thread.
 enum Input {
-    Plan(MediaPlan, Vec<(ConnectionId, String)>),
+    /// See [`Media::set_plan`].
+    Plan { plan: MediaPlan, offers: Vec<(ConnectionId, String)> },
+    /// See [`Media::set_addresses`].
     Addresses(Addresses),
+    /// See [`Media::set_addresses_at`].
     AddressesAt(AddressesAt),
+    /// A link to another server has opened.
     LinkUp(LinkId, link::Link),
+    /// A link has closed.
     LinkDown(LinkId),
+    /// A TCP connection for media has arrived from this address.
     TcpOpened(SocketAddr, tcp::Writer),
+    /// A packet has arrived. Only this kind of input counts towards [`PACKETS_MAX`].
     Packet(Incoming),
+    /// The thread must end.
     Stop,
 }
 
-/// An input that may be dropped.
+/// A packet that has arrived from the network.
 enum Incoming {
+    /// From a browser, over UDP.
     Udp(Datagram),
+    /// From a browser, over TCP.
     Tcp(Datagram),
+    /// From another server.
     Link(LinkId, packet::LinkMessage),
 }
 
@@ -91,15 +119,21 @@ enum Incoming {
 #[derive(Clone)]
 pub struct Media {
     inputs: mpsc::Sender<Input>,
-    waiting: Arc<AtomicUsize>,
+    /// How many of the queued inputs are packets. The thread decrements it as it takes them.
+    queued_packets: Arc<AtomicUsize>,
     statistics: Statistics,
 }
 
-/// Stops the media thread when it is dropped.
-pub struct MediaThread(Media, Option<JoinHandle<()>>);
+/// A guard that stops the media thread when it is dropped, and waits for the thread to end.
+pub struct MediaThread {
+    media: Media,
+    /// Always `Some` until `drop` takes it.
+    thread: Option<JoinHandle<()>>,
+}
 
 impl Media {
-    /// Starts the thread, which takes the socket's datagrams that are not QUIC.
+    /// Starts the media thread. The thread receives the socket's datagrams that are not QUIC, and
+    /// calls `report` with each event for the core.
     ///
     /// # Errors
     /// The thread could not be created.
@@ -109,40 +143,46 @@ impl Media {
         report: impl Fn(MediaEvent) + Send + 'static,
     ) -> std::io::Result<(Self, MediaThread)> {
         let (inputs, receiver) = mpsc::channel();
-        let media = Self { inputs, waiting: Arc::default(), statistics: statistics.clone() };
+        let media = Self { inputs, queued_packets: Arc::default(), statistics: statistics.clone() };
+
         let handle = media.clone();
-        let waiting = media.waiting.clone();
-        socket.on_datagram(move |datagram| handle.offer(Incoming::Udp(datagram)));
+        socket.on_datagram(move |datagram| handle.send_packet(Incoming::Udp(datagram)));
+
+        let queued_packets = media.queued_packets.clone();
         let router = Router::new(socket, statistics, Box::new(report));
         let thread = std::thread::Builder::new()
             .name("media".into())
-            .spawn(move || router.run(&receiver, &waiting))?;
-        Ok((media.clone(), MediaThread(media, Some(thread))))
+            .spawn(move || router.run(&receiver, &queued_packets))?;
+        Ok((media.clone(), MediaThread { media, thread: Some(thread) }))
     }
 
-    /// Replaces the plan, and answers the offers of its new connections.
+    /// Replaces the plan. `offers` has the offer of each connection that is new in this plan. The
+    /// thread reports each answer as a [`MediaEvent::Connection`].
     pub fn set_plan(&self, plan: MediaPlan, offers: Vec<(ConnectionId, String)>) {
-        self.send(Input::Plan(plan, offers));
+        self.send(Input::Plan { plan, offers });
     }
 
-    /// Sets the addresses that later answers name.
+    /// Sets the addresses that every answer lists from now on.
     pub fn set_addresses(&self, addresses: Addresses) {
         self.send(Input::Addresses(addresses));
     }
 
-    /// Sets what an answer names besides, for the address at which its browser's session has arrived.
+    /// Sets a function that finds further addresses for each answer. The function gets the local IP
+    /// address at which the browser's chat session has reached this server.
     pub fn set_addresses_at(&self, list: impl Fn(IpAddr) -> Addresses + Send + 'static) {
         self.send(Input::AddressesAt(Box::new(list)));
     }
 
+    /// Queues an input for the media thread.
     fn send(&self, input: Input) {
         // If the thread has ended, the server is stopping.
         let _ = self.inputs.send(input);
     }
 
-    fn offer(&self, packet: Incoming) {
-        if self.waiting.load(Ordering::Relaxed) < PACKETS_MAX {
-            self.waiting.fetch_add(1, Ordering::Relaxed);
+    /// Queues a packet for the media thread, or drops it if too many are waiting.
+    fn send_packet(&self, packet: Incoming) {
+        if self.queued_packets.load(Ordering::Relaxed) < PACKETS_MAX {
+            self.queued_packets.fetch_add(1, Ordering::Relaxed);
             self.send(Input::Packet(packet));
         } else {
             self.statistics.dropped.inc();
@@ -152,8 +192,10 @@ impl Media {
 
 impl Drop for MediaThread {
     fn drop(&mut self) {
-        self.0.send(Input::Stop);
-        // A panic has already been logged.
-        let _ = self.1.take().map(JoinHandle::join);
+        self.media.send(Input::Stop);
+        if let Some(thread) = self.thread.take() {
+            // Joining fails only if the thread has panicked, which has already been logged.
+            let _ = thread.join();
+        }
     }
 }

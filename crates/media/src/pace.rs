@@ -1,105 +1,151 @@
-//! Decides how much to leave out on a path that falls behind, and when to try more again.
+//! Decides how much media to leave out on a network path that falls behind.
+//!
+//! A *path* leads to one browser or to another server, and has its own [`Pace`]. The pace holds a
+//! [`Throttle`] level. Higher levels leave out more: first large cameras, then all cameras, then
+//! shared screens, then all voices but one, and finally all audio.
+//!
+//! Each sign of congestion *raises* the level. Once the level has stayed the same for a while, the
+//! pace *lowers* it by one, to probe whether the path can carry more again. If the level then has
+//! to be raised, the probe has failed, and the wait before the next probe doubles.
+//!
+//! [`Resends`] detects one of the signs of congestion on a path to a browser.
 
 use std::time::{Duration, Instant};
 
 use chatty_protocol::types::call::Throttle;
 
-/// How long a step takes to show its effect.
-const STEP_TIME: Duration = Duration::from_millis(700);
-/// How long a step takes to show in a browser's reports, since lost packets are sent again first.
+/// How long a raised level takes to show its effect. The level is not raised again sooner.
+const RAISE_INTERVAL: Duration = Duration::from_millis(700);
+/// How long a raised level takes to show in a browser's reports of loss. That takes longer, because
+/// lost packets are sent again first.
 const REPORT_DELAY: Duration = Duration::from_secs(3);
-/// How long a path must keep up before it gets more. This doubles whenever more was too much.
-const CALM_MIN: Duration = Duration::from_secs(5);
-const CALM_HURRIED: Duration = Duration::from_secs(8);
-const CALM_MAX: Duration = Duration::from_secs(80);
+/// The wait before a probe, as long as no probe has failed.
+const PROBE_WAIT_MIN: Duration = Duration::from_secs(5);
+/// The longest wait before a probe after a call of [`Pace::hurry`].
+const PROBE_WAIT_HURRIED: Duration = Duration::from_secs(8);
+/// The longest wait before a probe, however many have failed.
+const PROBE_WAIT_MAX: Duration = Duration::from_secs(80);
 
+/// The throttle level of one path, and the state that decides when the level may change.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pace {
+    /// An index into [`Throttle::ALL`]. At 0, nothing is left out.
     level: usize,
+    /// When the level last changed.
     changed_at: Instant,
-    calm: Duration,
-    /// Whether the last change let more through.
+    /// How long the level must stay the same before it is lowered.
+    probe_wait: Duration,
+    /// Whether the last change lowered the level.
     is_probing: bool,
 }
 
 impl Pace {
+    /// Creates a pace that leaves nothing out.
     pub(crate) const fn new(now: Instant) -> Self {
-        Self { level: 0, changed_at: now, calm: CALM_MIN, is_probing: false }
+        Self { level: 0, changed_at: now, probe_wait: PROBE_WAIT_MIN, is_probing: false }
     }
 
     pub(crate) const fn throttle(&self) -> Throttle {
         Throttle::ALL[self.level]
     }
 
+    /// Raises the level by one because video has fallen behind. That never affects audio.
     pub(crate) fn on_late_video(&mut self, now: Instant) {
-        self.step_to(now, (self.level + 1).min(Throttle::NoVideo as usize));
+        self.raise_to(now, (self.level + 1).min(Throttle::NoVideo as usize));
     }
 
-    /// A browser has reported heavy loss. Soon after a change, that is about what was sent before it.
+    /// Handles a browser's report of heavy loss like late video. A report soon after a raise is
+    /// ignored, because it is about packets that were sent before the raise.
     pub(crate) fn on_reported_loss(&mut self, now: Instant) {
         if self.is_probing || now >= self.changed_at + REPORT_DELAY {
             self.on_late_video(now);
         }
     }
 
-    /// Many packets have been sent again. That shows sooner than a report, but only justifies the mildest step.
+    /// Leaves out large cameras because many packets had to be sent again. That sign comes sooner
+    /// than a report of loss, but justifies only the mildest throttle.
     pub(crate) fn on_many_resends(&mut self, now: Instant) {
-        self.step_to(now, Throttle::NoLargeCameras as usize);
+        self.raise_to(now, Throttle::NoLargeCameras as usize);
     }
 
+    /// Raises the level because audio has fallen behind. All video is left out at once, and after
+    /// that the level rises by one each time.
     pub(crate) fn on_late_audio(&mut self, now: Instant) {
-        self.step_to(
-            now,
-            (self.level + 1).clamp(Throttle::NoVideo as usize, Throttle::NoAudio as usize),
-        );
+        let level = (self.level + 1).clamp(Throttle::NoVideo as usize, Throttle::NoAudio as usize);
+        self.raise_to(now, level);
     }
 
-    fn step_to(&mut self, now: Instant, level: usize) {
-        if level > self.level && (self.is_probing || now >= self.changed_at + STEP_TIME) {
-            if std::mem::take(&mut self.is_probing) {
-                self.calm = (self.calm * 2).min(CALM_MAX);
-            }
-            self.level = level;
-            self.changed_at = now;
+    /// Raises the level, unless it is that high already or was raised a moment ago.
+    fn raise_to(&mut self, now: Instant, level: usize) {
+        let was_just_raised = !self.is_probing && now < self.changed_at + RAISE_INTERVAL;
+        if level <= self.level || was_just_raised {
+            return;
         }
+
+        if self.is_probing {
+            // The probe has failed.
+            self.is_probing = false;
+            self.probe_wait = (self.probe_wait * 2).min(PROBE_WAIT_MAX);
+        }
+        self.level = level;
+        self.changed_at = now;
     }
 
-    /// Tries again soon, however often that has failed. A browser without video has little to lose by it.
+    /// Shortens the wait for the next probe, however many probes have failed. This is for a browser
+    /// whose video is left out, which has little to lose by a probe.
     pub(crate) fn hurry(&mut self) {
-        self.calm = self.calm.min(CALM_HURRIED);
+        self.probe_wait = self.probe_wait.min(PROBE_WAIT_HURRIED);
     }
 
+    /// Lowers the level by one if a probe is due. Call it periodically.
     pub(crate) fn recover(&mut self, now: Instant) {
-        if now >= self.changed_at + self.calm {
-            match self.level.checked_sub(1) {
-                Some(level) => (self.level, self.changed_at, self.is_probing) = (level, now, true),
-                None => (self.calm, self.is_probing) = (CALM_MIN, false),
-            }
+        if now < self.changed_at + self.probe_wait {
+            return;
+        }
+
+        if self.level > 0 {
+            self.level -= 1;
+            self.changed_at = now;
+            self.is_probing = true;
+        } else {
+            // The path has carried everything for a whole wait, so forget the failed probes.
+            self.probe_wait = PROBE_WAIT_MIN;
+            self.is_probing = false;
         }
     }
 }
 
-/// Finds out what share of a slot's packets is sent again.
+/// Detects that too many packets of one of a browser's videos are sent again after a loss.
+///
+/// It judges the packets in consecutive *samples*. Its fields are the running totals at the start
+/// of the current sample.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Resends {
-    sent: u64,
-    new: u64,
+    /// All packets that were sent, including resends.
+    all: u64,
+    /// The packets that were sent for the first time.
+    originals: u64,
 }
 
 impl Resends {
-    /// Fewer packets say too little.
+    /// A sample is complete once it has this many original packets. Fewer would say too little.
     const SAMPLE_MIN: u64 = 50;
+    /// How many resends are tolerated for every 100 original packets.
     const PERCENT_MAX: u64 = 14;
 
-    /// Takes the totals of all packets and of new ones. Returns whether too many were sent again since the last sample.
-    pub(crate) fn are_many(&mut self, sent: u64, new: u64) -> bool {
-        let more_sent = sent.saturating_sub(self.sent);
-        let more_new = new.saturating_sub(self.new);
-        if more_new < Self::SAMPLE_MIN {
+    /// Takes the running totals of all packets and of original packets. If they complete the
+    /// sample, starts the next sample, and returns whether the completed one had too many resends.
+    /// Otherwise returns `false`.
+    pub(crate) fn are_many(&mut self, all: u64, originals: u64) -> bool {
+        let all_in_sample = all.saturating_sub(self.all);
+        let originals_in_sample = originals.saturating_sub(self.originals);
+        if originals_in_sample < Self::SAMPLE_MIN {
             return false;
         }
-        *self = Self { sent, new };
-        more_sent.saturating_sub(more_new) * 100 > more_new * Self::PERCENT_MAX
+
+        *self = Self { all, originals };
+        let resends_in_sample = all_in_sample.saturating_sub(originals_in_sample);
+        resends_in_sample * 100 > originals_in_sample * Self::PERCENT_MAX
     }
 }
 
@@ -112,14 +158,23 @@ mod tests {
         let start = Instant::now();
         let mut pace = Pace::new(start);
         let at = |seconds| start + Duration::from_secs(seconds);
+
+        // The first totals complete no sample. The next two samples have 5% and 25% of resends.
         let mut resends = Resends::default();
         let samples = [(20, 10), (105, 100), (230, 200)];
-        assert_eq!(samples.map(|(sent, new)| resends.are_many(sent, new)), [false, false, true]);
+        assert_eq!(
+            samples.map(|(all, originals)| resends.are_many(all, originals)),
+            [false, false, true]
+        );
+
         for second in 1..4 {
             pace.on_many_resends(at(second));
             pace.on_reported_loss(at(second));
         }
         assert_eq!(pace.throttle(), Throttle::NoLargeCameras);
+
+        // The loss goes on, so all video is left out. Every probe fails, but the next is always
+        // due after 8 seconds.
         (4..8).for_each(|second| pace.on_reported_loss(at(second)));
         for second in [15, 23, 31, 39] {
             assert_eq!(pace.throttle(), Throttle::NoVideo);
@@ -139,8 +194,11 @@ mod tests {
         assert_eq!(pace.throttle(), Throttle::NoVideo);
         (6..9).for_each(|second| pace.on_late_audio(at(second)));
         assert_eq!(pace.throttle(), Throttle::NoAudio);
+
         pace.recover(at(12));
         assert_eq!(pace.throttle(), Throttle::OneVoice);
+
+        // The probe fails, so the next is not due until 10 seconds later.
         pace.on_late_audio(at(12));
         pace.recover(at(21));
         assert_eq!(pace.throttle(), Throttle::NoAudio);

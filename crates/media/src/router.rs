@@ -1,8 +1,19 @@
 //! The media thread's loop, which forwards the audio and video packets of calls.
 //!
-//! A *stream* is one track of one participant, such as their voice. Its packets come from a browser
-//! or from a *link*, which is a connection to another server. The core's [`MediaPlan`] lists the
-//! source and the receivers of each stream, and all other packets are dropped.
+//! A *stream* is one participant's voice, screen or camera. Its packets come from a [`Browser`],
+//! which is one participant's WebRTC connection, or from a [`Link`], which is a connection to
+//! another server. The core's [`MediaPlan`] lists the source and the receivers of each stream, and
+//! all other packets are dropped.
+//!
+//! The [`Router`] does three things:
+//!
+//! - It opens and closes the browsers' connections as the plan changes. A browser asks for a
+//!   connection with an SDP *offer*, and gets an *answer* with this server's addresses.
+//! - It forwards packets. All browsers send to the same ports, so the router remembers which
+//!   connection each remote address belongs to. That is called a *path*. A viewer's request for a
+//!   *keyframe*, a video frame from which decoding can start, travels back to the stream's source.
+//! - It periodically checks every browser and link, and reports changes to the core, such as a new
+//!   [`Throttle`] level. That level says how much media is left out for a slow receiver.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::{IpAddr, SocketAddr};
@@ -22,63 +33,86 @@ use crate::link::Link;
 use crate::packet::{LinkMessage, Packet};
 use crate::{Addresses, AddressesAt, Incoming, Input, Statistics, tcp};
 
-/// How often slots, links and deadlines are checked.
+/// How often [`Router::check`] runs.
 const CHECK_PERIOD: Duration = Duration::from_millis(100);
-/// The most inputs between two rounds of sending.
+/// The maximum number of inputs that are handled before the browsers get to send what is queued.
 const BATCH_MAX: usize = 32;
 /// A connection is closed if it isn't established in this time.
 const CONNECT_LIMIT: Duration = Duration::from_secs(30);
 /// A connection that isn't established in this time is reported as delayed, so that the other
 /// participants know. Even a failover takes far less.
 const DELAYED_AFTER: Duration = Duration::from_secs(2);
-/// A connection that has tried for this long counts as a failure, even if its user gives up.
+/// A connection that is closed before it was established counts as a failure, provided that it has
+/// tried for this long. That includes a connection whose user gives up.
 const FAILURE_AFTER: Duration = Duration::from_secs(5);
-/// The count of failures in a row is reset this long after the last failure. Nor does the count
-/// grow for this long after a connection has worked.
-const FAILURES_LAST: Duration = Duration::from_hours(1);
+/// How far back [`Statistics::failures_in_a_row`] looks. That count is reset this long after it
+/// last grew. It also doesn't grow for this long after a connection has worked.
+const FAILURE_MEMORY: Duration = Duration::from_hours(1);
 /// How long a TCP connection has to prove that it belongs to a call.
 const TCP_LIMIT: Duration = Duration::from_secs(10);
 /// The shortest time between two requests for a keyframe of one stream.
 const KEYFRAME_PERIOD: Duration = Duration::from_millis(500);
-/// A camera's layer counts as stopped after this long without a packet.
+/// A stream counts as stopped after this long without a packet.
 const FLOW_GAP: Duration = Duration::from_secs(1);
-/// The most addresses that are remembered for each connection.
+/// The maximum number of paths of one connection. If another is needed, the old ones are forgotten.
 const PATHS_MAX: usize = 16;
 
 /// Where a stream's packets come from and where they go.
 #[derive(Default)]
 struct Stream {
+    /// `None` only while [`Router::route_streams`] applies a plan.
     source: Option<Source>,
     /// The browsers that may receive the stream.
     browsers: Vec<ConnectionId>,
     /// The links that may receive the stream, each with the room of the call.
     links: Vec<(LinkId, RoomId)>,
-    /// The recent peak of loudness, which falls by a decibel with each packet.
+    /// For a voice, its recent peak in decibels above silence. It falls by one with each packet.
     loudness: u8,
     /// When the last packet arrived.
     arrived_at: Option<Instant>,
+    /// When the source was last asked for a keyframe.
     keyframe_requested_at: Option<Instant>,
 }
 
+/// The browser or link from which a stream's packets come.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Source {
     Browser(ConnectionId),
     Link(LinkId),
 }
 
+/// What is known about a remote address from which a browser sends packets.
+#[derive(Clone, Copy)]
+struct Path {
+    /// The connection to which those packets belong.
+    connection: ConnectionId,
+    /// The local address at which they arrive over UDP, and from which responses must be sent.
+    local_ip: Option<IpAddr>,
+}
+
+/// A TCP connection that carries a browser's packets instead of UDP.
+struct TcpConnection {
+    writer: tcp::Writer,
+    opened_at: Instant,
+}
+
+/// The state of the media thread.
 pub(crate) struct Router {
     socket: MediaSocket,
     statistics: Statistics,
+    /// Passes an event to the core.
     report: Box<dyn Fn(MediaEvent) + Send>,
+    /// The addresses of this server that every answer lists.
     addresses: Addresses,
+    /// Finds further addresses for an answer, given the local IP address that the browser uses.
     addresses_at: AddressesAt,
     browsers: BTreeMap<ConnectionId, Browser>,
     links: BTreeMap<LinkId, Link>,
     streams: BTreeMap<StreamId, Stream>,
-    /// The connection at each address, and the local address at which its packets arrive.
-    paths: HashMap<SocketAddr, (ConnectionId, Option<IpAddr>)>,
-    /// The TCP connection from each address, and when it was opened.
-    tcp: HashMap<SocketAddr, (tcp::Writer, Instant)>,
+    /// The paths of all browsers, by remote address.
+    paths: HashMap<SocketAddr, Path>,
+    /// The open TCP connections, by remote address.
+    tcp: HashMap<SocketAddr, TcpConnection>,
     /// When the next periodic check is due.
     check_at: Instant,
     /// When a check last found a connected browser.
@@ -110,26 +144,35 @@ impl Router {
         }
     }
 
-    /// Handles inputs until the thread is stopped. `waiting` counts the packets among the inputs.
-    pub(crate) fn run(mut self, inputs: &Receiver<Input>, waiting: &AtomicUsize) {
+    /// Handles inputs until the thread is stopped. `queued_packets` counts the packets among the
+    /// inputs, so that their senders can bound the queue.
+    pub(crate) fn run(mut self, inputs: &Receiver<Input>, queued_packets: &AtomicUsize) {
         loop {
             let first = match inputs.recv_timeout(self.time_to_wait()) {
+                Ok(input) => Some(input),
+                Err(RecvTimeoutError::Timeout) => None,
                 Err(RecvTimeoutError::Disconnected) => return,
-                first => first.ok(),
             };
 
+            // Also take the inputs that are already waiting.
             for input in first.into_iter().chain(inputs.try_iter()).take(BATCH_MAX) {
                 let now = Instant::now();
                 match input {
                     Input::Stop => return,
-                    Input::Plan(plan, offers) => self.set_plan(now, plan, offers),
+                    Input::Plan { plan, offers } => self.set_plan(now, plan, offers),
                     Input::Addresses(addresses) => self.addresses = addresses,
-                    Input::AddressesAt(list) => self.addresses_at = list,
-                    Input::LinkUp(id, link) => drop(self.links.insert(id, link)),
-                    Input::LinkDown(id) => drop(self.links.remove(&id)),
-                    Input::TcpOpened(from, writer) => drop(self.tcp.insert(from, (writer, now))),
+                    Input::AddressesAt(addresses_at) => self.addresses_at = addresses_at,
+                    Input::LinkUp(id, link) => {
+                        self.links.insert(id, link);
+                    }
+                    Input::LinkDown(id) => {
+                        self.links.remove(&id);
+                    }
+                    Input::TcpOpened(from, writer) => {
+                        self.tcp.insert(from, TcpConnection { writer, opened_at: now });
+                    }
                     Input::Packet(packet) => {
-                        waiting.fetch_sub(1, Ordering::Relaxed);
+                        queued_packets.fetch_sub(1, Ordering::Relaxed);
                         self.receive(now, packet);
                     }
                 }
@@ -147,8 +190,8 @@ impl Router {
     fn time_to_wait(&self) -> Duration {
         let is_idle = self.browsers.is_empty() && self.streams.is_empty() && self.tcp.is_empty();
         if is_idle {
-            // An idle thread still has to reset the count of failures in a row.
-            return FAILURES_LAST / 4;
+            // An idle thread still wakes now and then, to reset the count of failures in a row.
+            return FAILURE_MEMORY / 4;
         }
 
         let deadlines = self.browsers.values().map(|browser| browser.deadline);
@@ -156,6 +199,8 @@ impl Router {
         earliest.saturating_duration_since(Instant::now())
     }
 
+    /// Runs each browser's connection whose deadline has come. This is also what sends forwarded
+    /// packets, because queueing one for a browser makes its deadline due at once.
     fn handle_timeouts(&mut self, now: Instant) {
         let due: Vec<ConnectionId> = self
             .browsers
@@ -182,25 +227,25 @@ impl Router {
         }
 
         for (id, offer) in offers {
-            let arrived_at = plan.connections.get(&id).and_then(|own| own.arrived_at);
-            self.answer_offer(now, id, &offer, arrived_at);
+            let session_ip = plan.connections.get(&id).and_then(|connection| connection.arrived_at);
+            self.answer_offer(now, id, &offer, session_ip);
         }
 
         self.route_streams(plan);
         self.check(now);
     }
 
-    /// Accepts a browser's offer, and reports the answer or the error. `arrived_at` is the local
-    /// address at which the browser's session has reached this server.
+    /// Accepts a browser's offer, and reports the answer or the error. `session_ip` is the local
+    /// address at which the browser's chat session has reached this server.
     fn answer_offer(
         &mut self,
         now: Instant,
         id: ConnectionId,
         offer: &str,
-        arrived_at: Option<IpAddr>,
+        session_ip: Option<IpAddr>,
     ) {
-        let nearest = arrived_at.map(&self.addresses_at).unwrap_or_default();
-        let addresses = self.addresses.clone().with(nearest);
+        let at_session_ip = session_ip.map(&self.addresses_at).unwrap_or_default();
+        let addresses = self.addresses.clone().merged_with(at_session_ip);
         let answer = match Browser::accept(now, &addresses, offer) {
             Ok((browser, answer)) => {
                 self.browsers.insert(id, browser);
@@ -247,26 +292,27 @@ impl Router {
         self.streams.retain(|_, stream| stream.source.is_some());
     }
 
+    /// Forgets a browser's connection, and counts a failure if it has tried in vain to connect.
     fn close(&mut self, now: Instant, id: ConnectionId) {
         self.forget_paths(id);
 
-        let has_failed = self.browsers.remove(&id).is_some_and(|browser| {
-            !browser.is_connected && now >= browser.created_at + FAILURE_AFTER
-        });
-        if has_failed {
+        let Some(browser) = self.browsers.remove(&id) else { return };
+        let has_tried_in_vain = !browser.is_connected && now >= browser.created_at + FAILURE_AFTER;
+        if has_tried_in_vain {
             self.count_failure(now);
         }
     }
 
     fn forget_paths(&mut self, id: ConnectionId) {
-        self.paths.retain(|_, (owner, _)| *owner != id);
+        self.paths.retain(|_, path| path.connection != id);
     }
 
+    /// Records in the statistics that a browser could not connect.
     fn count_failure(&mut self, now: Instant) {
         self.statistics.failures.inc();
 
         // If a connection has worked recently, the fault is probably at the user's end.
-        if self.worked_at.is_none_or(|at| now >= at + FAILURES_LAST) {
+        if self.worked_at.is_none_or(|at| now >= at + FAILURE_MEMORY) {
             self.statistics.failures_in_a_row.inc();
             self.failed_at = Some(now);
         }
@@ -285,40 +331,46 @@ impl Router {
         }
     }
 
+    /// Passes a datagram to the connection to which it belongs, and remembers its path. A datagram
+    /// that belongs to no connection is dropped.
     fn receive_from_browser(&mut self, now: Instant, protocol: Protocol, datagram: &Datagram) {
         let Datagram { from, to, bytes } = datagram;
         let mut outcomes = Vec::new();
 
-        if let Some(&(id, _)) = self.paths.get(from)
+        // Try the connection that has used this address before.
+        if let Some(&Path { connection: id, .. }) = self.paths.get(from)
             && let Some(browser) = self.browsers.get_mut(&id)
-            && browser.receive(now, protocol, datagram, &mut outcomes)
         {
-            self.paths.insert(*from, (id, *to));
-            self.execute(now, id, outcomes);
-            return;
+            let is_accepted = browser.receive(now, protocol, datagram, &mut outcomes);
+            if is_accepted {
+                self.paths.insert(*from, Path { connection: id, local_ip: *to });
+                self.execute(now, id, outcomes);
+                return;
+            }
         }
 
-        // Only STUN, which has the connection's credentials, can come from a new address. Its first
-        // byte is 0 or 1.
-        let is_stun = bytes.first().is_some_and(|first| *first < 2);
+        // Only a STUN packet can open a new path, because it carries the credentials of its
+        // connection. Its first byte is 0 or 1.
+        let is_stun = matches!(bytes.first().copied(), Some(0 | 1));
         if !is_stun {
             return;
         }
 
-        let mut receiver = None;
+        let mut accepted_by = None;
         for (id, browser) in &mut self.browsers {
-            if browser.receive(now, protocol, datagram, &mut outcomes) {
-                receiver = Some(*id);
+            let is_accepted = browser.receive(now, protocol, datagram, &mut outcomes);
+            if is_accepted {
+                accepted_by = Some(*id);
                 break;
             }
         }
-        let Some(id) = receiver else { return };
+        let Some(id) = accepted_by else { return };
 
-        let path_count = self.paths.values().filter(|(owner, _)| *owner == id).count();
+        let path_count = self.paths.values().filter(|path| path.connection == id).count();
         if path_count >= PATHS_MAX {
             self.forget_paths(id);
         }
-        self.paths.insert(*from, (id, *to));
+        self.paths.insert(*from, Path { connection: id, local_ip: *to });
         self.execute(now, id, outcomes);
     }
 
@@ -341,16 +393,19 @@ impl Router {
         }
     }
 
+    /// Sends a datagram that a browser's connection has produced, over UDP or TCP.
     fn transmit(&mut self, now: Instant, id: ConnectionId, transmit: Transmit) {
         let Transmit { proto, destination, contents, .. } = transmit;
         if proto == Protocol::Udp {
-            let local = self.paths.get(&destination).and_then(|(_, local)| *local);
-            self.socket.send(destination, local, &contents);
+            let local_ip = self.paths.get(&destination).and_then(|path| path.local_ip);
+            self.socket.send(destination, local_ip, &contents);
             return;
         }
 
-        let Some((writer, _)) = self.tcp.get(&destination) else { return };
-        let is_dropped = writer.try_send(contents.into()).is_err();
+        let Some(tcp) = self.tcp.get(&destination) else { return };
+        let is_dropped = tcp.writer.try_send(contents.into()).is_err();
+
+        // A full queue means that the browser can't keep up, so it should get less video.
         if is_dropped && let Some(browser) = self.browsers.get_mut(&id) {
             browser.pace.on_late_video(now);
         }
@@ -366,20 +421,17 @@ impl Router {
         stream.loudness = stream.loudness.saturating_sub(1).max(packet.loudness);
         stream.arrived_at = Some(now);
 
+        // Each receiver decides for itself whether it leaves the packet out.
         let mut sent: u64 = 0;
         for id in &stream.browsers {
-            if let Some(browser) = self.browsers.get_mut(id)
-                && browser.forward(now, packet, stream.loudness)
-            {
-                sent += 1;
-            }
+            let Some(browser) = self.browsers.get_mut(id) else { continue };
+            let is_sent = browser.forward(now, packet, stream.loudness);
+            sent += u64::from(is_sent);
         }
         for (id, room) in &stream.links {
-            if let Some(link) = self.links.get_mut(id)
-                && link.forward(now, *room, packet, stream.loudness)
-            {
-                sent += 1;
-            }
+            let Some(link) = self.links.get_mut(id) else { continue };
+            let is_sent = link.forward(now, *room, packet, stream.loudness);
+            sent += u64::from(is_sent);
         }
         self.statistics.forwarded.inc_by(sent);
     }
@@ -413,15 +465,19 @@ impl Router {
         self.check_browsers(now);
         self.check_links(now);
 
-        // A TCP connection gets a path once a browser's connection has accepted one of its packets.
-        self.tcp.retain(|from, (writer, since)| {
-            !writer.is_closed() && (self.paths.contains_key(from) || now < *since + TCP_LIMIT)
+        // Close the TCP connections that no call uses. A TCP connection gets a path once a
+        // browser's connection has accepted one of its packets.
+        self.tcp.retain(|from, tcp| {
+            let is_used = self.paths.contains_key(from);
+            let is_new = now < tcp.opened_at + TCP_LIMIT;
+            !tcp.writer.is_closed() && (is_used || is_new)
         });
 
         self.update_statistics(now);
     }
 
-    /// Reports changes in each browser's throttle and delay, and chooses the videos that it gets.
+    /// Reports changes in each browser's throttle level and in whether its connection is delayed.
+    /// Also chooses the videos that each browser gets, and requests the keyframes that they need.
     fn check_browsers(&mut self, now: Instant) {
         let is_flowing = |id: StreamId| {
             let arrived_at = self.streams.get(&id).and_then(|stream| stream.arrived_at);
@@ -430,6 +486,7 @@ impl Router {
 
         let mut awaiting_keyframe = Vec::new();
         for (id, browser) in &mut self.browsers {
+            // Lower the throttle level, if it is time to try that.
             browser.pace.recover(now);
             let throttle = browser.pace.throttle();
             if browser.reported_throttle != throttle {
@@ -437,6 +494,7 @@ impl Router {
                 (self.report)(MediaEvent::BrowserThrottled(*id, throttle));
             }
 
+            // A connection that has only just begun to connect is not reported either way.
             let is_known = browser.is_connected || now >= browser.created_at + DELAYED_AFTER;
             let is_delayed = !browser.is_connected;
             if is_known && browser.reported_delay != Some(is_delayed) {
@@ -455,9 +513,10 @@ impl Router {
     /// Lets each link adjust what it leaves out, and reports the changes.
     fn check_links(&mut self, now: Instant) {
         for (id, link) in &mut self.links {
+            // The rooms whose calls this link carries.
             let routes = self.streams.values().flat_map(|stream| &stream.links);
             let rooms: Vec<RoomId> =
-                routes.filter(|(to, _)| to == id).map(|(_, room)| *room).collect();
+                routes.filter(|(link_id, _)| link_id == id).map(|(_, room)| *room).collect();
 
             let before = link.throttle();
             link.check(now, &rooms);
@@ -472,7 +531,9 @@ impl Router {
         if connected > 0 {
             self.worked_at = Some(now);
         }
-        if connected > 0 || self.failed_at.is_some_and(|at| now >= at + FAILURES_LAST) {
+
+        let are_failures_old = self.failed_at.is_some_and(|at| now >= at + FAILURE_MEMORY);
+        if connected > 0 || are_failures_old {
             self.statistics.failures_in_a_row.set(0);
         }
         self.statistics.connections.set(connected as i64);

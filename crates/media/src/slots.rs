@@ -1,9 +1,23 @@
 //! Shares a receiver's slots among the streams of a call.
 //!
-//! A *slot* is one RTP stream towards a receiver. Each receiver has a fixed set of them, so that
-//! nobody renegotiates when someone joins, and the participants' streams take turns in them.
-//! [`Voices`] decides which voices get a slot. [`Numbering`] renumbers a slot's packets, so that
-//! the receiver sees one continuous stream.
+//! A *stream* is one participant's voice, screen or camera. A *slot* is an outgoing sequence of RTP
+//! packets that carries one stream at a time. Each browser has a fixed set of slots, so it doesn't
+//! have to renegotiate its connection when someone joins.
+//!
+//! [`Voices`] decides which voices get a slot. It also limits the voices on a link to another
+//! server.
+//!
+//! [`Numbering`] rewrites the sequence numbers and timestamps in a slot, so that the browser sees a
+//! single sender. It hides the *switch* from one stream to another. It also hides *thinning*, which
+//! lowers a video's frame rate by skipping the packets that are above its *base layer*, which is
+//! the subset of its frames that can be decoded alone.
+//!
+//! A gap remains only where a packet is really missing, so that a late packet can still fill it:
+//!
+//! ```text
+//! stream and its own number:  A10  A11  (switch)  B50  B51 (skipped)  B52  B54  B53
+//! number in the slot:           1    2              3    -              4    6    5
+//! ```
 
 use std::time::{Duration, Instant};
 
@@ -11,18 +25,24 @@ use chatty_protocol::types::call::{StreamId, Track, VOICE_SLOTS};
 
 use crate::packet::Packet;
 
-/// A voice gives up its slot after this long without a packet. A silent browser sends one every 400
-/// ms.
+/// A voice gives up its slot after this long without a packet. Even a silent browser sends a packet
+/// every 400 ms.
 const VOICE_IDLE: Duration = Duration::from_millis(600);
 /// By how many decibels a voice must be louder than another to take its slot.
 const LOUDER_BY: u8 = 6;
-/// A larger jump of the sequence number means that the sender has started over.
+/// If a sequence number jumps this far in either direction, the sender has started over.
 const JUMP_MAX: u32 = 2000;
+/// At a switch, a slot's timestamp advances by at least this many milliseconds.
+const SWITCH_GAP_MIN_MS: u128 = 20;
+/// The rates of the clocks in which RTP timestamps count: 48 kHz for Opus and 90 kHz for video.
+const VOICE_TICKS_PER_MS: u32 = 48;
+const VIDEO_TICKS_PER_MS: u32 = 90;
 
 /// The voice that holds a slot, as of its last packet.
 #[derive(Clone, Copy, Debug)]
 struct Holder {
     stream: StreamId,
+    /// In decibels above silence.
     loudness: u8,
     heard_at: Instant,
 }
@@ -35,24 +55,26 @@ fn loudness_to_take(slot: Option<Holder>, now: Instant) -> u8 {
     }
 }
 
-/// Chooses the loudest voices.
+/// Assigns slots to the loudest voices. It has the holder of each slot, or `None` for a free slot.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Voices([Option<Holder>; VOICE_SLOTS]);
 
 impl Voices {
-    /// Assigns one of the first `count` slots to a packet of this voice. Returns `None` if the
-    /// voice has no slot and isn't loud enough to take one.
+    /// Records a packet of a voice, and returns the index of the voice's slot among the first
+    /// `slot_count`. A voice without a slot takes the one that is easiest to take. Returns `None`
+    /// if it isn't loud enough for that.
     pub(crate) fn slot(
         &mut self,
         now: Instant,
         stream: StreamId,
         loudness: u8,
-        count: usize,
+        slot_count: usize,
     ) -> Option<usize> {
-        let slots = &self.0[..count.min(VOICE_SLOTS)];
-        let own = slots.iter().position(|slot| slot.is_some_and(|holder| holder.stream == stream));
+        let slots = &self.0[..slot_count.min(VOICE_SLOTS)];
+        let own_slot =
+            slots.iter().position(|slot| slot.is_some_and(|holder| holder.stream == stream));
 
-        let index = match own {
+        let index = match own_slot {
             Some(index) => index,
             None => {
                 let thresholds = slots.iter().map(|slot| loudness_to_take(*slot, now));
@@ -70,48 +92,88 @@ impl Voices {
     }
 }
 
-/// Numbers the packets of one slot as a single RTP stream.
+/// Gives the packets in one slot continuous sequence numbers and timestamps.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Numbering {
-    current: Option<Current>,
-    /// The sequence number, timestamp and arrival of the newest packet.
-    last: Option<(u64, u32, Instant)>,
+    /// `None` while the slot is empty.
+    current: Option<CurrentStream>,
+    /// `None` before the slot's first packet. The next stream continues from this position.
+    newest: Option<SlotPosition>,
+}
+
+/// How far the numbering of a slot has got.
+#[derive(Clone, Copy, Debug)]
+struct SlotPosition {
+    /// The slot's highest sequence number so far. The first is 1.
+    sequence: u64,
+    /// The slot's timestamp for the newest packet.
+    time: u32,
+    /// When the newest packet arrived.
+    arrived_at: Instant,
 }
 
 /// The stream that is in a slot now.
 #[derive(Clone, Copy, Debug)]
-struct Current {
+struct CurrentStream {
     stream: StreamId,
-    /// The stream's own number of the newest packet.
-    sequence: u32,
-    /// The slot's number of the stream's first packet.
-    first: u64,
+    /// The stream's own sequence number of its newest packet.
+    newest_own_sequence: u32,
+    /// The slot's sequence number of the stream's first packet after the switch.
+    first_slot_sequence: u64,
     /// What is added to the stream's timestamps to get the slot's.
     time_offset: u32,
-    /// Bit N is set if the Nth packet before the newest was left out.
+    /// Bit N is set if the Nth packet before the newest was skipped. Bit 0 is the newest packet.
     skipped: u128,
     /// Whether only the base layer of video is passed on.
     is_thinned: bool,
 }
 
-impl Current {
-    /// Makes the packet that is this far ahead the newest.
-    fn advance(&mut self, ahead: u32, is_skipped: bool) {
-        self.sequence = self.sequence.wrapping_add(ahead);
-        self.skipped = self.skipped.checked_shl(ahead).unwrap_or(0) | u128::from(is_skipped);
+impl CurrentStream {
+    /// How many sequence numbers a packet is ahead of the newest packet. The result is negative for
+    /// a late packet. Sequence numbers wrap around.
+    fn lead_of(&self, packet: &Packet) -> i32 {
+        packet.sequence.wrapping_sub(self.newest_own_sequence).cast_signed()
+    }
+
+    /// Makes the packet that is `distance` numbers ahead the newest.
+    fn advance(&mut self, distance: u32, is_skipped: bool) {
+        self.newest_own_sequence = self.newest_own_sequence.wrapping_add(distance);
+        let skipped_earlier = self.skipped.checked_shl(distance).unwrap_or(0);
+        self.skipped = skipped_earlier | u128::from(is_skipped);
+    }
+
+    /// Converts how far a packet is behind the newest from the stream's own numbers to the slot's.
+    /// Returns `None` if that packet was skipped, or is too old for `skipped` to tell.
+    fn distance_in_slot(&self, distance: u32) -> Option<u32> {
+        if self.skipped == 0 {
+            return Some(distance);
+        }
+
+        // After this shift, bit 0 is the packet itself, and the bits of newer packets are gone.
+        let skipped_up_to_packet = self.skipped.checked_shr(distance)?;
+        let was_skipped = skipped_up_to_packet & 1 == 1;
+        if was_skipped {
+            return None;
+        }
+
+        // The newer packets that were skipped took no numbers in the slot.
+        let skipped_since = self.skipped.count_ones() - skipped_up_to_packet.count_ones();
+        Some(distance - skipped_since)
     }
 }
 
 impl Numbering {
+    /// The stream that is in the slot, or `None` if the slot is empty.
     pub(crate) fn stream(&self) -> Option<StreamId> {
         self.current.map(|current| current.stream)
     }
 
-    /// How many numbers have been used.
+    /// How many sequence numbers the slot has used, which is also the highest of them.
     pub(crate) fn count(&self) -> u64 {
-        self.last.map_or(0, |(sequence, ..)| sequence)
+        self.newest.map_or(0, |newest| newest.sequence)
     }
 
+    /// Empties the slot. Its numbering will continue with the next stream.
     pub(crate) const fn clear(&mut self) {
         self.current = None;
     }
@@ -119,24 +181,25 @@ impl Numbering {
     /// Whether a packet belongs to the stream in this slot, and its sender has not started over.
     pub(crate) fn continues(&self, packet: &Packet) -> bool {
         let Some(current) = &self.current else { return false };
-        let ahead = packet.sequence.wrapping_sub(current.sequence).cast_signed();
-        current.stream == packet.stream && ahead.unsigned_abs() < JUMP_MAX
+        current.stream == packet.stream && current.lead_of(packet).unsigned_abs() < JUMP_MAX
     }
 
-    /// Puts a packet's stream into this slot, so that the packet follows the slot's last one.
+    /// Puts a packet's stream into this slot, so that the packet gets the slot's next number.
     pub(crate) fn switch(&mut self, now: Instant, packet: &Packet) {
-        let (sequence, time, at) = self.last.unwrap_or((0, 0, now));
+        let newest = self.newest.unwrap_or(SlotPosition { sequence: 0, time: 0, arrived_at: now });
 
-        // The RTP clock runs at 48 kHz for Opus and at 90 kHz for video.
-        let ticks_per_ms = if packet.stream.track() == Track::Voice { 48 } else { 90 };
-        let elapsed = ((now - at).as_millis().max(20) as u32).wrapping_mul(ticks_per_ms);
-        let time_offset = time.wrapping_add(elapsed).wrapping_sub(packet.time);
+        // The slot's timestamp advances by the real time that has passed since its newest packet.
+        let is_voice = packet.stream.track() == Track::Voice;
+        let ticks_per_ms = if is_voice { VOICE_TICKS_PER_MS } else { VIDEO_TICKS_PER_MS };
+        let gap_ms = (now - newest.arrived_at).as_millis().max(SWITCH_GAP_MIN_MS) as u32;
+        let slot_time = newest.time.wrapping_add(gap_ms.wrapping_mul(ticks_per_ms));
 
-        self.current = Some(Current {
+        self.current = Some(CurrentStream {
             stream: packet.stream,
-            sequence: packet.sequence.wrapping_sub(1),
-            first: sequence + 1,
-            time_offset,
+            // `number` will then find this packet to be exactly one ahead.
+            newest_own_sequence: packet.sequence.wrapping_sub(1),
+            first_slot_sequence: newest.sequence + 1,
+            time_offset: slot_time.wrapping_sub(packet.time),
             skipped: 0,
             is_thinned: false,
         });
@@ -146,50 +209,44 @@ impl Numbering {
         self.current.is_some_and(|current| current.is_thinned)
     }
 
-    /// Starts or stops thinning, which leaves out all video layers above the base layer. Thinning
-    /// can start with any frame, but the upper layers need a keyframe to come back.
-    pub(crate) fn thin(&mut self, packet: &Packet, is_wanted: bool) {
-        let can_change = if is_wanted { packet.starts_frame() } else { packet.starts_keyframe() };
+    /// Starts thinning if `should_thin` is set, and otherwise stops it, provided that the change is
+    /// possible at this packet. Thinning can start with any frame, but the skipped layers need a
+    /// keyframe to come back.
+    pub(crate) fn thin(&mut self, packet: &Packet, should_thin: bool) {
+        let can_change = if should_thin { packet.starts_frame() } else { packet.starts_keyframe() };
         if can_change && let Some(current) = &mut self.current {
-            current.is_thinned = is_wanted;
+            current.is_thinned = should_thin;
         }
     }
 
-    /// Returns the slot's sequence number and timestamp for a packet that continues the stream, or
-    /// `None` if the packet precedes the switch or is left out.
+    /// Records a packet for which [`Self::continues`] is true, and returns its sequence number and
+    /// timestamp in the slot. Returns `None` if the packet must not be sent, for example because it
+    /// is skipped or precedes the switch.
     pub(crate) fn number(&mut self, now: Instant, packet: &Packet) -> Option<(u64, u32)> {
-        let newest = self.count();
+        let highest_sequence = self.count();
         let current = self.current.as_mut()?;
-        let ahead = packet.sequence.wrapping_sub(current.sequence).cast_signed();
         let time = packet.time.wrapping_add(current.time_offset);
+        let lead = current.lead_of(packet);
+        let distance = lead.unsigned_abs();
 
-        let distance = ahead.unsigned_abs();
-        let sequence = if ahead > 0 {
-            // A packet that is left out takes no number, but the missing ones before it keep
-            // theirs.
+        let sequence = if lead > 0 {
+            // A skipped packet takes no number, but the missing packets before it keep theirs.
             let is_skipped = current.is_thinned && packet.is_above_base_layer();
-            let sequence = newest + u64::from(distance) - u64::from(is_skipped);
+            let sequence = highest_sequence + u64::from(distance) - u64::from(is_skipped);
             current.advance(distance, is_skipped);
-            self.last = Some((sequence, time, now));
+            self.newest = Some(SlotPosition { sequence, time, arrived_at: now });
             if is_skipped {
                 return None;
             }
             sequence
-        } else if current.skipped == 0 {
-            // The packet is late or a duplicate, and no recent packet was left out.
-            newest.checked_sub(distance.into())?
         } else {
-            // The packets that were left out after this late one took no numbers.
-            let from_here = current.skipped.checked_shr(distance)?;
-            let was_skipped = from_here & 1 == 1;
-            if was_skipped {
-                return None;
-            }
-            let skipped_since = current.skipped.count_ones() - from_here.count_ones();
-            newest.checked_sub((distance - skipped_since).into())?
+            // The packet is late or a duplicate, so it gets the number that was kept for it.
+            let distance_in_slot = current.distance_in_slot(distance)?;
+            highest_sequence.checked_sub(distance_in_slot.into())?
         };
 
-        (sequence >= current.first).then_some((sequence, time))
+        // Lower numbers belong to the slot's earlier streams.
+        (sequence >= current.first_slot_sequence).then_some((sequence, time))
     }
 }
 
@@ -201,6 +258,8 @@ mod tests {
     fn loud_voice_takes_the_quietest_slot_and_a_quiet_one_waits_for_silence() {
         let mut voices = Voices::default();
         let now = Instant::now();
+
+        // Three voices compete for two slots.
         let mut slot = |now, stream, loudness| voices.slot(now, StreamId(stream), loudness, 2);
         assert_eq!(
             [slot(now, 0, 90), slot(now, 4, 60), slot(now, 8, 62)],
@@ -223,6 +282,7 @@ mod tests {
                 time: 7,
                 marker: true,
                 loudness: layer,
+                // The VP8 descriptor of a frame's first packet, and the frame's first byte.
                 payload: [0x10, u8::from(!is_keyframe)].into(),
             };
             if !slot.continues(&packet) {
@@ -231,12 +291,16 @@ mod tests {
             slot.thin(&packet, is_thinned);
             slot.number(now, &packet).map(|(sequence, _)| sequence)
         };
-        // Packet 12 is late, and packet 13 arrives twice.
+
+        // Each pair is a sequence number and a layer. Packet 12 is late, and 13 arrives twice.
         let arrivals = [(10, 0), (11, 2), (13, 1), (14, 0), (15, 2), (12, 0), (13, 1)];
         let numbers = arrivals.map(|(sequence, layer)| number(sequence, layer, false, true));
         assert_eq!(numbers, [Some(1), None, None, Some(3), None, Some(2), None]);
-        let whole = [(16, 2, false), (17, 0, true), (18, 2, false)];
-        let numbers = whole.map(|(sequence, layer, is_key)| number(sequence, layer, is_key, false));
+
+        // Thinning is no longer wanted, but goes on until the keyframe in packet 17.
+        let arrivals = [(16, 2, false), (17, 0, true), (18, 2, false)];
+        let numbers = arrivals
+            .map(|(sequence, layer, is_keyframe)| number(sequence, layer, is_keyframe, false));
         assert_eq!(numbers, [None, Some(4), Some(5)]);
     }
 
@@ -258,6 +322,8 @@ mod tests {
             }
             slot.number(now, &packet).map(|(sequence, _)| sequence)
         };
+
+        // The numbers of stream 0 wrap around. Packet 49 of stream 4 precedes the switch.
         assert_eq!([number(0, u32::MAX), number(0, 1), number(0, 0)], [Some(1), Some(3), Some(2)]);
         assert_eq!([number(4, 50), number(4, 49), number(4, 51)], [Some(4), None, Some(5)]);
     }
