@@ -1,16 +1,22 @@
-//! A QUIC endpoint on one UDP socket that accepts and dials, for servers and clients. Addresses of
-//! the other family (IPv4 or IPv6) are dialled from a second socket.
+//! A QUIC endpoint: a UDP socket from which a server or a client opens (*dials*) connections, and
+//! on which a server also accepts them. It is built on the quinn library. If that socket can't
+//! reach an address's family (IPv4 or IPv6), the address is dialled from a second socket.
 //!
-//! [`Endpoint::accept`] returns only authenticated connections: a peer presented a certificate of
-//! this cluster, and anything else is a client. Handshakes run concurrently, each with a timeout.
-//! Their number is bounded, and some capacity is reserved for other servers (`handshake_limit`).
+//! A *peer* is another server of the cluster, and a *link* is the connection to one. Peers
+//! authenticate each other with certificates. [`Endpoint::accept`] returns every other connection
+//! as a client.
 //!
-//! After the handshake, the accepting server confirms a peer's admission on a separate stream. In
-//! TLS 1.3 the dialling side finishes before its certificate is checked, so without this a dial
-//! would succeed and the link would break a moment later, with no reason to show the operator.
+//! After the handshake, the accepting server sends a short message to confirm that it has
+//! *admitted* a peer. In TLS 1.3 the dialling side finishes before its own certificate is checked.
+//! Without that message, a dial would succeed and the link would break a moment later, with no
+//! reason to show the operator.
 //!
-//! A *hint* is a "port unreachable" report for an address that we sent to ([`crate::unreachable`]).
-//! It lets a dial fail without waiting for its timeout.
+//! A *hint* is an ICMP "port unreachable" report for an address that we sent to
+//! ([`crate::unreachable`]). It suggests that no server runs there, and lets a dial fail without
+//! waiting for its timeout. A *probe* is a datagram that is sent only to provoke a hint.
+//!
+//! The `limit` of each dial is how long to wait for the server's first answer. The later steps get
+//! more time on a slow path (see [`patience`]).
 
 mod accept;
 mod background;
@@ -44,14 +50,14 @@ use handshake_limit::HandshakeLimiter;
 /// world.
 const HINT_GRACE: Duration = Duration::from_millis(250);
 
-/// The longest that a step may take on a slow path once the other side has answered.
+/// The most time that [`patience`] grants because of a long round trip.
 const PROGRESS_LIMIT: Duration = Duration::from_secs(60);
 
-/// How many round trips a step of a few exchanges may take.
+/// How many round trips [`patience`] grants.
 const PATIENCE_ROUND_TRIPS: u32 = 20;
 
-/// How long a few exchanges may take on a path with this round trip. It is never less than `least`, which is the limit
-/// on a fast path.
+/// Returns the timeout for a step that takes a few exchanges, such as a handshake, on a path with
+/// this round trip. `least` is the timeout on a fast path, and the result is never shorter.
 pub fn patience(round_trip: Duration, least: Duration) -> Duration {
     (round_trip * PATIENCE_ROUND_TRIPS).min(PROGRESS_LIMIT).max(least)
 }
@@ -63,11 +69,12 @@ pub struct ServerEndpointConfig {
     pub listen: SocketAddr,
     /// The server's certificate and key.
     pub credentials: Credentials,
-    /// The authority's certificate, or two of them during a rotation.
+    /// The certificate of the cluster's certificate authority, or two of them while the authority
+    /// is being replaced.
     pub authority_pem: String,
-    /// A secret known only to the cluster's servers, and stable across restarts. It lets a
-    /// restarted server send stateless resets for the old process's connections, so that peers need
-    /// not wait for the idle timeout.
+    /// A secret known only to the cluster's servers, and stable across restarts. With it, a
+    /// restarted server can tell the remote sides of its old connections that those are gone (a
+    /// QUIC stateless reset). They then need not wait for the idle timeout.
     pub reset_secret: [u8; 32],
 }
 
@@ -75,17 +82,25 @@ pub struct ServerEndpointConfig {
 #[derive(Clone)]
 pub struct Endpoint(Arc<Inner>);
 
+/// The state that the clones of an [`Endpoint`] share.
 struct Inner {
+    /// The QUIC endpoint on `socket`.
     quinn: quinn::Endpoint,
+    /// The main socket, on which a server listens.
     socket: Arc<HintSocket>,
     /// Dials addresses of the family that `socket` cannot reach. Created on first use.
     secondary: StdMutex<Option<DialSocket>>,
-    /// The addresses that were probed recently, and when.
-    probed: StdMutex<Vec<(SocketAddr, Instant)>>,
+    /// The probes that [`Endpoint::probe_unless_recent`] has sent recently.
+    recent_probes: StdMutex<Vec<SentProbe>>,
     role: Role,
 }
 
-/// A socket to dial from.
+struct SentProbe {
+    address: SocketAddr,
+    sent_at: Instant,
+}
+
+/// A socket to dial from, with the QUIC endpoint that runs on it.
 #[derive(Clone)]
 struct DialSocket {
     quinn: quinn::Endpoint,
@@ -101,13 +116,14 @@ enum Role {
 struct Server {
     /// The current certificates, which [`Endpoint::reload`] replaces.
     tls: Arc<RwLock<Arc<ServerTls>>>,
-    /// The connections that have completed their handshake.
+    /// The connections that have completed their handshake, and wait for [`Endpoint::accept`].
     accepted: Mutex<mpsc::Receiver<Accepted>>,
     /// The task that accepts connections.
     acceptor: AbortHandle,
+    /// Limits how many handshakes that task runs at once.
     limiter: HandshakeLimiter,
-    /// The runtime for incoming file transfers.
-    transfers: Arc<OnceLock<Handle>>,
+    /// The runtime for incoming file transfers, once [`Endpoint::run_transfers_on`] has set it.
+    transfer_runtime: Arc<OnceLock<Handle>>,
 }
 
 impl Drop for Server {
@@ -118,7 +134,7 @@ impl Drop for Server {
 }
 
 impl Endpoint {
-    /// Binds the socket and starts accepting. Must be called inside a tokio runtime.
+    /// Creates a server's endpoint, which starts accepting at once. Call it inside a tokio runtime.
     ///
     /// # Errors
     /// See [`BindError`].
@@ -135,16 +151,16 @@ impl Endpoint {
 
         let tls = Arc::new(RwLock::new(Arc::new(tls)));
         let limiter = HandshakeLimiter::default();
-        let transfers = Arc::<OnceLock<Handle>>::default();
+        let transfer_runtime = Arc::<OnceLock<Handle>>::default();
         let (acceptor, accepted) =
-            accept::spawn(quinn.clone(), tls.clone(), limiter.clone(), transfers.clone());
+            accept::spawn(quinn.clone(), tls.clone(), limiter.clone(), transfer_runtime.clone());
         let accepted = Mutex::new(accepted);
-        let server = Server { tls, accepted, acceptor, limiter, transfers };
+        let server = Server { tls, accepted, acceptor, limiter, transfer_runtime };
         let role = Role::Server(Box::new(server));
         Ok(Self::new(quinn, socket, role))
     }
 
-    /// An endpoint that only dials, on a free port. Must be called inside a tokio runtime.
+    /// Creates a client's endpoint on a free port. It only dials. Call it inside a tokio runtime.
     ///
     /// # Errors
     /// See [`BindError`].
@@ -160,10 +176,11 @@ impl Endpoint {
 
     fn new(quinn: quinn::Endpoint, socket: Arc<HintSocket>, role: Role) -> Self {
         let secondary = StdMutex::new(None);
-        let probed = StdMutex::new(Vec::new());
-        Self(Arc::new(Inner { quinn, socket, secondary, probed, role }))
+        let recent_probes = StdMutex::new(Vec::new());
+        Self(Arc::new(Inner { quinn, socket, secondary, recent_probes, role }))
     }
 
+    /// The main socket.
     pub(crate) fn socket(&self) -> Arc<HintSocket> {
         self.0.socket.clone()
     }
@@ -185,7 +202,8 @@ impl Endpoint {
         }
     }
 
-    /// Dials another server of the cluster; returns once it has admitted us.
+    /// Dials a link to a peer. Once the peer has admitted us, returns the connection and the
+    /// identity in the peer's certificate.
     ///
     /// # Errors
     /// See [`DialError`]; nothing is left open.
@@ -194,11 +212,12 @@ impl Endpoint {
         address: SocketAddr,
         limit: Duration,
     ) -> Result<(Connection, Identity), DialError> {
-        self.dial_link(address, limit, false).await
+        let is_slow = false;
+        self.dial_link(address, limit, is_slow).await
     }
 
-    /// Like [`Self::dial_peer`]. Set `is_slow` for a slow or metered path. The connection then keeps its queue short,
-    /// and sends keep-alives only rarely.
+    /// Like [`Self::dial_peer`], but with `is_slow` set, the link suits a slow or metered path. It
+    /// then keeps the path's queue short, and sends keep-alives only rarely.
     ///
     /// # Errors
     /// See [`DialError`]; nothing is left open.
@@ -209,15 +228,18 @@ impl Endpoint {
         is_slow: bool,
     ) -> Result<(Connection, Identity), DialError> {
         let Role::Server(server) = &self.0.role else { return Err(DialError::NotAServer) };
-        let tls = read(&server.tls);
-        let configure = if is_slow { config::dialling_slow } else { config::dialling };
-        let connection =
-            self.connect(address, configure(tls.dial.clone()), &tls.name, limit).await?;
+        let tls = current_tls(&server.tls);
+        let config = if is_slow {
+            config::dialling_slow(tls.dial.clone())
+        } else {
+            config::dialling(tls.dial.clone())
+        };
+        let connection = self.connect(address, config, &tls.name, limit).await?;
 
         let admission_limit = patience(connection.rtt(), limit);
         with_timeout(address, admission_limit, await_admission(address, &connection)).await?;
 
-        let identity = accept::identity(&connection, tls.cluster).map_err(|error| {
+        let identity = accept::peer_identity(&connection, tls.cluster).map_err(|error| {
             connection.close(CloseCode::NotAMember.into(), error.to_string().as_bytes());
             DialError::WrongCluster { address, reason: error.to_string() }
         })?;
@@ -235,7 +257,8 @@ impl Endpoint {
         limit: Duration,
     ) -> Result<Connection, DialError> {
         let Role::Server(server) = &self.0.role else { return Err(DialError::NotAServer) };
-        let tls = read(&server.tls);
+        let tls = current_tls(&server.tls);
+        // A quiet connection sends keep-alives rarely, and has a long idle timeout.
         let is_quiet = true;
         let config = config::dialling_transfer(tls.dial_transfer.clone(), is_quiet);
         self.connect(address, config, &tls.name, limit).await
@@ -245,20 +268,23 @@ impl Endpoint {
     /// Only the first call has an effect.
     pub fn run_transfers_on(&self, runtime: Handle) {
         if let Role::Server(server) = &self.0.role {
-            server.transfers.get_or_init(|| runtime);
+            server.transfer_runtime.get_or_init(|| runtime);
         }
     }
 
-    /// Reserves handshake capacity for a peer, which dials from the address it listens on. Call it
-    /// with each address that the peer's name resolves to; the last call wins. Does nothing for a
-    /// client.
+    /// Reserves capacity for the handshakes of the peer with this name, so that a flood of other
+    /// handshakes can't keep it out. Does nothing for a client.
+    ///
+    /// `address` is where the peer listens, which is also where it dials from. A peer has one such
+    /// address at a time, so each call replaces the previous one.
     pub fn expect_peer(&self, name: &str, address: SocketAddr) {
         if let Role::Server(server) = &self.0.role {
-            server.limiter.expect(name, address);
+            server.limiter.expect_peer(name, address);
         }
     }
 
-    /// Dials a server as a client.
+    /// Dials a server as a client. `trust` says which certificates to accept, and whether the
+    /// connection is for chat or for file transfers.
     ///
     /// # Errors
     /// See [`DialError`]; nothing is left open.
@@ -268,18 +294,19 @@ impl Endpoint {
         trust: &Trust,
         limit: Duration,
     ) -> Result<Connection, DialError> {
-        let configure = if trust.is_for_transfers() {
-            config::dialling_transfer
+        let config = if trust.is_for_transfers() {
+            config::dialling_transfer(trust.dial.clone(), trust.is_quiet)
         } else {
-            config::dialling_session
+            config::dialling_session(trust.dial.clone(), trust.is_quiet)
         };
-        let config = configure(trust.dial.clone(), trust.is_quiet);
+
+        // `ANY_SERVER` is a placeholder. `trust` checks the certificate without using this name.
         self.connect(address, config, ANY_SERVER, limit).await
     }
 
     /// Dials a server as a client, by host name and port. If the name has several addresses, the
     /// next is tried when the previous one fails or is slow to answer (RFC 8305, section 5). The
-    /// first to answer wins.
+    /// first to answer wins, and is returned with its connection.
     ///
     /// # Errors
     /// The last address's error. Nothing is left open.
@@ -309,54 +336,56 @@ impl Endpoint {
         resolve::dial_any(name, addresses, dial).await
     }
 
-    /// Returns the socket that can dial this address: the listening socket, or one on a free port
-    /// for the other family.
+    /// Returns the socket that can dial this address. That is the main socket if possible, and
+    /// otherwise the secondary socket, which is created on a free port when it is first needed.
     fn socket_for(&self, address: SocketAddr) -> Result<DialSocket, DialError> {
-        let no_way = |reason: &dyn std::fmt::Display| DialError::NoWay {
+        let cannot_send = |reason: &dyn std::fmt::Display| DialError::NoWay {
             address,
             reason: reason.to_string(),
         };
-        let Inner { quinn, socket, secondary, .. } = &*self.0;
-        let local = quinn.local_addr().map_err(|error| no_way(&error))?;
+        let inner = &*self.0;
+        let local = inner.quinn.local_addr().map_err(|error| cannot_send(&error))?;
         if can_reach(local.ip(), address.ip()) {
-            return Ok(DialSocket { quinn: quinn.clone(), socket: socket.clone() });
+            return Ok(DialSocket { quinn: inner.quinn.clone(), socket: inner.socket.clone() });
         }
 
-        let mut secondary = secondary.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut secondary = inner.secondary.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(existing) = &*secondary {
             return Ok(existing.clone());
         }
 
-        let any: SocketAddr = match canonical(address) {
+        let wildcard: SocketAddr = match canonical(address) {
             SocketAddr::V4(_) => (Ipv4Addr::UNSPECIFIED, 0).into(),
             SocketAddr::V6(_) => (Ipv6Addr::UNSPECIFIED, 0).into(),
         };
-        let bound = config::bind(any).map_err(|error| no_way(&error))?;
-        let (quinn, socket) =
-            config::secondary_endpoint(socket, bound).map_err(|error| no_way(&error))?;
+        let bound = config::bind(wildcard).map_err(|error| cannot_send(&error))?;
+        let (quinn, socket) = config::secondary_endpoint(&inner.socket, bound)
+            .map_err(|error| cannot_send(&error))?;
         Ok(secondary.insert(DialSocket { quinn, socket }).clone())
     }
 
-    /// Performs a handshake. It fails early after a "port unreachable" hint, but only after a grace
-    /// period, because anyone can forge that packet and a completed handshake disproves it.
-    /// `limit` is the time for the first answer.
+    /// Performs the handshake of a dial. `tls_name` is the server name that is given to TLS.
+    ///
+    /// A hint that `address` is unreachable ends the dial early, but only after [`HINT_GRACE`].
+    /// Anyone can forge a hint, and a handshake that completes meanwhile disproves it.
     async fn connect(
         &self,
         address: SocketAddr,
         config: ClientConfig,
-        name: &str,
+        tls_name: &str,
         limit: Duration,
     ) -> Result<Connection, DialError> {
         // Subscribe before the first packet is sent, so that no hint is missed.
         let mut hints = self.0.socket.hints();
 
-        // An IPv4 address is dialled as IPv4; an IPv6 address keeps its interface.
+        // An IPv4-mapped address is dialled as IPv4. A true IPv6 address is used as it is, because
+        // `canonical` would drop the network interface that it may name.
         let to = if canonical(address).is_ipv4() { canonical(address) } else { address };
         let connecting = self
             .socket_for(to)?
             .quinn
-            .connect_with(config, to, name)
-            .map_err(|error| DialError::from_connect(address, error))?;
+            .connect_with(config, to, tls_name)
+            .map_err(|error| DialError::from_failed_start(address, error))?;
 
         tokio::select! {
             biased;
@@ -381,11 +410,11 @@ impl Endpoint {
         // A certificate that is expired or not valid yet must not replace a valid one.
         let now = SystemTime::now();
         if let Err(error) = check_validity(tls.validity, now)
-            && check_validity(read(&server.tls).validity, now).is_ok()
+            && check_validity(current_tls(&server.tls).validity, now).is_ok()
         {
             return Err(error.into());
         }
-        if tls.identity.server != read(&server.tls).identity.server {
+        if tls.identity.server != current_tls(&server.tls).identity.server {
             return Err(ReloadError::OtherServer { certificate: tls.identity.server });
         }
 
@@ -397,7 +426,7 @@ impl Endpoint {
     /// Returns the identity in this server's certificate, or `None` for a client.
     pub fn identity(&self) -> Option<Identity> {
         match &self.0.role {
-            Role::Server(server) => Some(read(&server.tls).identity.clone()),
+            Role::Server(server) => Some(current_tls(&server.tls).identity.clone()),
             Role::Client => None,
         }
     }
@@ -417,8 +446,8 @@ impl Endpoint {
         dial_socket.socket.probe(address)
     }
 
-    /// Like [`Self::probe`], unless this was called for the address within `recent`. All users of an
-    /// endpoint get its hints, so they need only one probe.
+    /// Like [`Self::probe`], but does nothing if this method has already probed the address within
+    /// the time `recent`. All users of an endpoint get its hints, so one probe serves them all.
     ///
     /// # Errors
     /// As [`Self::probe`].
@@ -427,12 +456,13 @@ impl Endpoint {
         address: SocketAddr,
         recent: Duration,
     ) -> std::io::Result<()> {
-        let mut probed = self.0.probed.lock().unwrap_or_else(PoisonError::into_inner);
-        probed.retain(|(_, at)| at.elapsed() < recent);
-        if probed.iter().any(|(to, _)| *to == address) {
+        let mut probes = self.0.recent_probes.lock().unwrap_or_else(PoisonError::into_inner);
+        probes.retain(|probe| probe.sent_at.elapsed() < recent);
+        if probes.iter().any(|probe| probe.address == address) {
             return Ok(());
         }
-        probed.push((address, Instant::now()));
+
+        probes.push(SentProbe { address, sent_at: Instant::now() });
         self.probe(address)
     }
 
@@ -451,7 +481,7 @@ impl Endpoint {
         std::iter::once(self.0.quinn.clone()).chain(secondary)
     }
 
-    /// Waits up to `limit` for the remote sides to receive the close reason.
+    /// After [`Self::close`], waits up to `limit` for the remote sides to receive the reason.
     ///
     /// # Errors
     /// Returns the number of connections that are still open.
@@ -467,13 +497,13 @@ impl Endpoint {
     }
 }
 
-/// The current certificates. The lock is released before this returns.
-fn read(tls: &RwLock<Arc<ServerTls>>) -> Arc<ServerTls> {
+/// Returns a server's current certificates. The lock is released before this returns.
+fn current_tls(tls: &RwLock<Arc<ServerTls>>) -> Arc<ServerTls> {
     tls.read().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
-/// Whether a socket bound to `local` can exchange packets with `to`. Across address families, that
-/// requires a dual-stack wildcard address.
+/// Whether a socket bound to `local` can exchange packets with `to`. Both must be of the same
+/// address family, except that the IPv6 wildcard address `::` also reaches IPv4.
 pub fn can_reach(local: IpAddr, to: IpAddr) -> bool {
     match (local.to_canonical(), to.to_canonical()) {
         (IpAddr::V6(local), IpAddr::V4(_)) => local.is_unspecified(),
@@ -486,31 +516,36 @@ pub fn canonical(address: SocketAddr) -> SocketAddr {
     SocketAddr::new(address.ip().to_canonical(), address.port())
 }
 
+/// Runs one step of a dial to `address`, and fails with [`DialError::TimedOut`] after `limit`.
 async fn with_timeout<T>(
     address: SocketAddr,
     limit: Duration,
-    dial: impl Future<Output = Result<T, DialError>>,
+    step: impl Future<Output = Result<T, DialError>>,
 ) -> Result<T, DialError> {
-    tokio::time::timeout(limit, dial).await.map_err(|_| DialError::TimedOut { address, limit })?
+    tokio::time::timeout(limit, step).await.map_err(|_| DialError::TimedOut { address, limit })?
 }
 
-/// Drives a handshake. The first answer must arrive within `limit`. The rest gets more time if that answer was slow.
+/// Waits for a handshake to complete. The server's first answer must arrive within `limit`. The
+/// rest of the handshake gets more time if that answer was slow.
 async fn complete_handshake(
     mut connecting: quinn::Connecting,
     address: SocketAddr,
     limit: Duration,
 ) -> Result<Connection, DialError> {
     let began = Instant::now();
-    let lost = |error| DialError::from_connection(address, error);
+    let to_dial_error = |error| DialError::from_connection(address, error);
 
-    let first_answer = async { connecting.handshake_data().await.map(drop).map_err(lost) };
+    // `handshake_data` completes once the server has answered. The data itself is not needed.
+    let first_answer = async { connecting.handshake_data().await.map(drop).map_err(to_dial_error) };
     with_timeout(address, limit, first_answer).await?;
 
-    let remainder = async { connecting.await.map_err(lost) };
-    with_timeout(address, patience(began.elapsed(), limit), remainder).await
+    let round_trip = began.elapsed();
+    let remainder = async { connecting.await.map_err(to_dial_error) };
+    with_timeout(address, patience(round_trip, limit), remainder).await
 }
 
-/// Completes [`HINT_GRACE`] after the first hint that `address` is unreachable, and never without such a hint.
+/// Waits for a hint that `address` is unreachable, and then for [`HINT_GRACE`]. Without such a
+/// hint, it never completes.
 async fn await_unreachable(hints: &mut Hints, address: SocketAddr) {
     while let Some(hint) = hints.next().await {
         if hint == canonical(address) {
@@ -523,12 +558,12 @@ async fn await_unreachable(hints: &mut Hints, address: SocketAddr) {
 
 /// Waits until the accepting server confirms that it has admitted us as a peer.
 async fn await_admission(address: SocketAddr, connection: &Connection) -> Result<(), DialError> {
-    let lost = |error| DialError::from_connection(address, error);
-    let mut stream = connection.accept_uni().await.map_err(lost)?;
+    let to_dial_error = |error| DialError::from_connection(address, error);
+    let mut stream = connection.accept_uni().await.map_err(to_dial_error)?;
     match stream.read_to_end(ADMITTED.len()).await {
-        Ok(signal) if signal == ADMITTED => Ok(()),
+        Ok(message) if message == ADMITTED => Ok(()),
         Err(quinn::ReadToEndError::Read(quinn::ReadError::ConnectionLost(error))) => {
-            Err(lost(error))
+            Err(to_dial_error(error))
         }
         _ => {
             connection.close(VarInt::from(CloseCode::Unintelligible), b"expected the admission");

@@ -1,4 +1,7 @@
-//! Errors from binding, reloading and dialling, and connection close codes.
+//! The errors of an [`Endpoint`](super::Endpoint), and the codes with which it closes connections.
+//!
+//! Most of the messages are shown to an operator or a user, so they say what to do. The end of this
+//! file translates the errors of quinn, the QUIC library, into [`DialError`]s.
 
 use std::io;
 use std::net::SocketAddr;
@@ -65,7 +68,8 @@ pub struct StillOpen {
     pub connections: usize,
 }
 
-/// The application error code sent when closing a connection, together with a reason string.
+/// Why an endpoint closes a connection. It is sent as QUIC's application error code, together with
+/// a reason in words.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CloseCode {
     /// The process is stopping: dial another server, or this one later.
@@ -86,7 +90,8 @@ impl From<CloseCode> for VarInt {
     }
 }
 
-/// Why a dial failed. Nothing is left open.
+/// Why a dial, which is an attempt to connect to a server, failed. A failed dial leaves no
+/// connection open.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum DialError {
     /// The name cannot be resolved.
@@ -152,7 +157,7 @@ pub enum DialError {
         /// The reason that the server gave.
         reason: String,
     },
-    /// The server is overloaded.
+    /// The server refused the connection before the handshake, as it does when it is overloaded.
     #[error("{address} is not accepting more connections; try again later")]
     Busy {
         /// The dialled address.
@@ -174,7 +179,7 @@ pub enum DialError {
         /// The dialled address.
         address: SocketAddr,
     },
-    /// A client has no certificate to present to a peer.
+    /// A client's endpoint was asked to dial as a server, but has no certificate to present.
     #[error("a client cannot dial as a server")]
     NotAServer,
     /// Our own endpoint is closed.
@@ -213,40 +218,45 @@ const CERTIFICATE_ALERTS: [u8; 9] = [
 ];
 /// The `certificate_expired` alert.
 pub(super) const EXPIRED_ALERT: u8 = 45;
-/// The `no_application_protocol` alert.
+/// The `no_application_protocol` alert, which means that the two sides have no protocol in common.
 const ALPN_ALERT: u8 = 120;
 
-/// Whether TLS ended a handshake because of a certificate.
-pub(super) fn is_certificate(code: TransportErrorCode) -> bool {
+/// Whether a QUIC error code is one of the [`CERTIFICATE_ALERTS`].
+pub(super) fn is_certificate_alert(code: TransportErrorCode) -> bool {
     CERTIFICATE_ALERTS.iter().any(|&alert| code == TransportErrorCode::crypto(alert))
 }
 
 impl DialError {
-    pub(super) fn from_connect(address: SocketAddr, error: ConnectError) -> Self {
+    /// Translates the error of a dial that quinn could not even start.
+    pub(super) fn from_failed_start(address: SocketAddr, error: ConnectError) -> Self {
         match error {
             ConnectError::EndpointStopping => Self::Stopped,
             error => Self::NoWay { address, reason: error.to_string() },
         }
     }
 
+    /// Translates the error with which a connection has ended during a dial.
     pub(super) fn from_connection(address: SocketAddr, error: ConnectionError) -> Self {
-        let no_protocol = TransportErrorCode::crypto(ALPN_ALERT);
+        let expired = TransportErrorCode::crypto(EXPIRED_ALERT);
+        let no_common_protocol = TransportErrorCode::crypto(ALPN_ALERT);
+
         match error {
             ConnectionError::LocallyClosed => Self::Stopped,
-            // Our side aborted the handshake because of their certificate.
-            ConnectionError::TransportError(error)
-                if error.code == TransportErrorCode::crypto(EXPIRED_ALERT) =>
-            {
+
+            // `TransportError` means that our side aborted, here because of the server's
+            // certificate.
+            ConnectionError::TransportError(error) if error.code == expired => {
                 Self::OutOfTime { address, reason: error.reason }
             }
-            ConnectionError::TransportError(error) if is_certificate(error.code) => {
+            ConnectionError::TransportError(error) if is_certificate_alert(error.code) => {
                 Self::WrongCluster { address, reason: error.reason }
             }
-            // Their side aborted the handshake because of our certificate.
-            ConnectionError::ConnectionClosed(close) if is_certificate(close.error_code) => {
-                Self::CertificateRefused { address, reason: lossy(&close.reason) }
+
+            // `ConnectionClosed` means that the server's QUIC or TLS layer aborted.
+            ConnectionError::ConnectionClosed(close) if is_certificate_alert(close.error_code) => {
+                Self::CertificateRefused { address, reason: printable(&close.reason) }
             }
-            ConnectionError::ConnectionClosed(close) if close.error_code == no_protocol => {
+            ConnectionError::ConnectionClosed(close) if close.error_code == no_common_protocol => {
                 Self::Unintelligible { address }
             }
             ConnectionError::ConnectionClosed(close)
@@ -254,10 +264,12 @@ impl DialError {
             {
                 Self::Busy { address }
             }
+
+            // `ApplicationClosed` means that chatty itself closed the connection on the server.
             ConnectionError::ApplicationClosed(close) => Self::Refused {
                 address,
                 code: close.error_code.into_inner(),
-                reason: lossy(&close.reason),
+                reason: printable(&close.reason),
             },
             ConnectionError::VersionMismatch => Self::Unintelligible { address },
             error => Self::Transport { address, error },
@@ -266,7 +278,7 @@ impl DialError {
 }
 
 /// Makes remote text safe to display. Control characters could otherwise manipulate the terminal.
-fn lossy(text: &[u8]) -> String {
+fn printable(text: &[u8]) -> String {
     let text = String::from_utf8_lossy(text);
     text.chars().map(|c| if c.is_control() { ' ' } else { c }).collect()
 }
