@@ -1,9 +1,13 @@
-//! Reads and writes length-prefixed frames, in the format of [`chatty_protocol::wire::framing`].
+//! Reads and writes *frames*, the messages that servers and clients exchange on a stream.
 //!
-//! A read takes up to 64 KiB and yields every frame in it, and a write sends many frames. (One
-//! message per write costs four times the CPU of 1 KiB per write; beyond 8 KiB little is gained.)
-//! The caller interprets frame kinds. An unknown kind has a length like any other, so it is skipped
-//! by dropping the frame.
+//! A frame is a length in four bytes, a *kind* in one byte, and a body. The length counts the kind
+//! and the body ([`chatty_protocol::wire::framing`]). The caller interprets kinds and bodies, and
+//! can skip a frame of an unknown kind simply by dropping it.
+//!
+//! Both directions work in batches. [`FrameReader`] reads up to 64 KiB at once, and yields every
+//! frame in it. [`FrameWriter`] collects many frames for one write. Writing each chat message
+//! separately costs four times as much CPU as writing 1 KiB at a time. Beyond 8 KiB, little is
+//! gained.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 pub use chatty_protocol::wire::FRAME_BYTES_MAX;
@@ -12,16 +16,18 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 
 use crate::sink::FrameSink;
 
-/// The size of one read. It starts small, because most connections are clients that send little,
-/// and doubles while reads fill it.
+/// The bounds of the size of one read. A reader starts with the minimum, because most connections
+/// are clients that send little. The size doubles whenever a read fills it.
 const READ_BYTES_MIN: usize = 4 << 10;
 const READ_BYTES_MAX: usize = 64 << 10;
 
-/// A frame whose body is not decoded yet. It shares its buffer with other frames of the same read,
-/// so copy any small part that you keep for long.
+/// A frame whose body is not decoded yet.
+///
+/// The body keeps the whole buffer of its read in memory. So copy any small part of it that you
+/// keep for long.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RawFrame {
-    /// The frame type.
+    /// The number that says what type of message the body is.
     pub kind: u8,
     /// The undecoded body.
     pub body: Bytes,
@@ -62,24 +68,30 @@ impl From<BadLength> for FrameError {
 /// Reads frames from a stream.
 #[derive(Debug)]
 pub struct FrameReader<R> {
-    from: R,
+    stream: R,
+    /// The bytes that were received but not yet returned as frames.
     buffer: BytesMut,
-    /// The capacity to reserve for the next read.
-    room: usize,
-    /// The maximum frame length.
-    max: usize,
+    /// How many bytes to reserve for a read.
+    read_size: usize,
+    /// The maximum length of a frame's kind and body.
+    max_length: usize,
 }
 
 impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// Creates a reader that accepts frames of up to [`FRAME_BYTES_MAX`].
-    pub fn new(from: R) -> Self {
-        Self { from, buffer: BytesMut::new(), room: READ_BYTES_MIN, max: FRAME_BYTES_MAX }
+    pub fn new(stream: R) -> Self {
+        Self {
+            stream,
+            buffer: BytesMut::new(),
+            read_size: READ_BYTES_MIN,
+            max_length: FRAME_BYTES_MAX,
+        }
     }
 
     /// Sets the maximum length of kind and body, starting with the next frame. Capped at
     /// [`FRAME_BYTES_MAX`].
     pub fn set_max_length(&mut self, bytes: usize) {
-        self.max = bytes.min(FRAME_BYTES_MAX);
+        self.max_length = bytes.min(FRAME_BYTES_MAX);
     }
 
     /// Returns the next frame, or `None` if the stream ended at a frame boundary. Cancel safe.
@@ -92,30 +104,35 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
                 return Ok(Some(frame));
             }
 
-            self.reserve();
-            let room = self.buffer.capacity() - self.buffer.len();
-            let read = self.from.read_buf(&mut self.buffer).await?;
-            if read == 0 {
+            self.reserve_for_read();
+            let spare_capacity = self.spare_capacity();
+            let bytes_read = self.stream.read_buf(&mut self.buffer).await?;
+            if bytes_read == 0 {
                 return if self.buffer.is_empty() { Ok(None) } else { Err(FrameError::Truncated) };
             }
 
-            if read >= room.min(self.room) {
-                self.room = (self.room * 2).min(READ_BYTES_MAX);
+            // A read that filled the buffer or reached `read_size` suggests that more is coming.
+            if bytes_read >= spare_capacity.min(self.read_size) {
+                self.read_size = (self.read_size * 2).min(READ_BYTES_MAX);
             }
         }
     }
 
-    /// The next frame if it has been read already, without waiting.
+    /// Returns the next frame if all of it is already in the buffer, and otherwise `None`. It never
+    /// reads from the stream.
     ///
     /// # Errors
     /// As for [`Self::next`].
     pub fn next_ready(&mut self) -> Result<Option<RawFrame>, FrameError> {
-        let Some(length) = framing::complete_frame_len(&self.buffer, self.max)? else {
+        let Some(length) = framing::complete_frame_len(&self.buffer, self.max_length)? else {
             return Ok(None);
         };
         self.buffer.advance(LENGTH_BYTES);
         let mut frame = self.buffer.split_to(length).freeze();
-        Ok(Some(RawFrame { kind: frame.get_u8(), body: frame }))
+
+        // `get_u8` removes the first byte, which leaves the body.
+        let kind = frame.get_u8();
+        Ok(Some(RawFrame { kind, body: frame }))
     }
 
     /// Returns the number of bytes received but not yet returned as frames.
@@ -123,11 +140,18 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         self.buffer.len()
     }
 
-    /// Memory grows with the bytes received, never with the announced length.
-    fn reserve(&mut self) {
-        if self.buffer.capacity() - self.buffer.len() < self.room / 4 {
-            self.buffer.reserve(self.room);
+    /// Reserves `read_size` bytes once less than a quarter of that is free.
+    ///
+    /// The length that a frame announces plays no part, so a sender can't make the reader allocate
+    /// memory without actually sending the bytes.
+    fn reserve_for_read(&mut self) {
+        if self.spare_capacity() < self.read_size / 4 {
+            self.buffer.reserve(self.read_size);
         }
+    }
+
+    fn spare_capacity(&self) -> usize {
+        self.buffer.capacity() - self.buffer.len()
     }
 }
 
@@ -139,54 +163,61 @@ pub struct FrameTooLong {
     pub length: usize,
 }
 
-/// Appends one frame, whose body is written by `body`.
+/// Appends one frame to `buffer`. `write_body` must append the frame's body.
 ///
 /// # Errors
-/// If the body is too long. `to` is then unchanged.
+/// The body is too long. `buffer` is then unchanged.
 pub fn put_frame(
-    to: &mut BytesMut,
+    buffer: &mut BytesMut,
     kind: u8,
-    body: impl FnOnce(&mut BytesMut),
+    write_body: impl FnOnce(&mut BytesMut),
 ) -> Result<(), FrameTooLong> {
-    let start = to.len();
-    to.put_u32(0);
-    to.put_u8(kind);
-    body(to);
+    // The length is known only once the body is written, so start with a placeholder.
+    let start = buffer.len();
+    buffer.put_u32(0);
+    buffer.put_u8(kind);
+    write_body(buffer);
 
-    let length = to.len().saturating_sub(start + LENGTH_BYTES);
-    match (framing::length_prefix(length), to.get_mut(start..start + LENGTH_BYTES)) {
-        (Some(written), Some(head)) => {
-            head.copy_from_slice(&written);
-            Ok(())
-        }
-        _ => {
-            to.truncate(start);
-            Err(FrameTooLong { length })
-        }
+    let prefix_end = start + LENGTH_BYTES;
+    let length = buffer.len().saturating_sub(prefix_end);
+    if let Some(prefix) = framing::length_prefix(length)
+        && let Some(placeholder) = buffer.get_mut(start..prefix_end)
+    {
+        placeholder.copy_from_slice(&prefix);
+        Ok(())
+    } else {
+        buffer.truncate(start);
+        Err(FrameTooLong { length })
     }
 }
 
 /// Writes frames to a stream: [`push`](Self::push) many, then [`flush`](Self::flush).
 #[derive(Debug)]
 pub struct FrameWriter<W = quinn::SendStream> {
-    to: W,
+    stream: W,
+    /// The frames that were pushed, and that no flush has taken yet.
     buffer: BytesMut,
-    /// Taken from the buffer by a flush that has not finished.
+    /// The bytes that a flush has taken from `buffer` but not written yet. They are stored here so
+    /// that a cancelled flush doesn't lose them.
     writing: Bytes,
 }
 
 impl<W> FrameWriter<W> {
     /// Creates a writer for this stream.
-    pub fn new(to: W) -> Self {
-        Self { to, buffer: BytesMut::new(), writing: Bytes::new() }
+    pub fn new(stream: W) -> Self {
+        Self { stream, buffer: BytesMut::new(), writing: Bytes::new() }
     }
 
-    /// Buffers a frame for the next flush.
+    /// Buffers a frame for the next flush. `write_body` must append the frame's body.
     ///
     /// # Errors
     /// The frame is too long. It is dropped, and other frames are unaffected.
-    pub fn push(&mut self, kind: u8, body: impl FnOnce(&mut BytesMut)) -> Result<(), FrameTooLong> {
-        put_frame(&mut self.buffer, kind, body)
+    pub fn push(
+        &mut self,
+        kind: u8,
+        write_body: impl FnOnce(&mut BytesMut),
+    ) -> Result<(), FrameTooLong> {
+        put_frame(&mut self.buffer, kind, write_body)
     }
 
     /// Returns the number of bytes waiting for a flush. The buffer is unbounded, so the caller must
@@ -197,12 +228,12 @@ impl<W> FrameWriter<W> {
 
     /// Returns a reference to the stream.
     pub fn sink(&self) -> &W {
-        &self.to
+        &self.stream
     }
 
     /// Returns the stream, so that it can be finished or reset. Unflushed data is dropped.
     pub fn into_stream(self) -> W {
-        self.to
+        self.stream
     }
 }
 
@@ -220,7 +251,9 @@ impl<W: FrameSink> FrameWriter<W> {
                 }
                 self.writing = self.buffer.split().freeze();
             }
-            self.to.write_some(&mut self.writing).await?;
+
+            // This removes the bytes that it writes from `writing`.
+            self.stream.write_some(&mut self.writing).await?;
         }
     }
 }
@@ -233,7 +266,7 @@ impl FrameWriter {
     /// As for [`Self::flush`].
     pub async fn write_encoded(&mut self, frames: &mut [Bytes]) -> Result<(), quinn::WriteError> {
         self.flush().await?;
-        self.to.write_all_chunks(frames).await
+        self.stream.write_all_chunks(frames).await
     }
 }
 

@@ -1,17 +1,19 @@
-//! The transport: opaque frames over QUIC, and the certificates that identify servers. Clients can
-//! also use TCP on networks that block UDP.
+//! The network transport of servers and clients. It carries *frames*, which are length-prefixed
+//! protocol messages, over QUIC. Clients can also use TCP on networks that block UDP.
 //!
-//! - [`pki`]: the cluster's certificate authority, server certificates and fingerprints.
+//! - [`pki`]: the cluster's certificate authority, and the certificates that identify servers.
 //! - [`endpoint`]: a UDP socket that accepts and dials, and authenticates servers by certificate.
-//! - [`unreachable`](mod@unreachable): ICMP "port unreachable" hints that a server died.
-//! - [`frame`]: batched reading and writing of frames (length, kind, body).
+//! - [`unreachable`](mod@unreachable): ICMP "port unreachable" reports, which hint that a server
+//!   has died.
+//! - [`frame`]: batched reading and writing of frames.
 //! - [`sink`]: the trait for streams that frames are written to.
 //! - [`tcp`]: the client's fallback over TCP and TLS.
-//! - [`link`]: the streams between two servers, one for each class and direction.
+//! - [`link`]: the streams of a *link*, which is the connection between two servers.
+//! - [`media`]: how the audio and video of calls share a server's UDP port and its links.
 //! - [`transfer`]: the streams that carry files.
 //!
-//! Apart from file transfers, this crate does not know the protocol. `chatty-protocol` and the caller interpret frame kinds and
-//! handle invalid bodies.
+//! Apart from file transfers, this crate doesn't know what frames mean. Its callers decode them
+//! with `chatty-protocol`, and handle invalid ones.
 
 #[doc(hidden)]
 pub mod build_profile;
@@ -44,5 +46,6 @@ pub use pki::{Authority, Credentials, Fingerprint, Identity};
 pub use quinn::{Connection, ConnectionError, RecvStream, SendStream};
 pub use resolve::is_address;
 pub use tls::{CredentialsError, Trust, check_validity};
+// The module's earlier name, which released programs may use.
 #[doc(hidden)]
 pub use unreachable as hint;

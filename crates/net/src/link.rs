@@ -1,8 +1,12 @@
-//! The streams between two servers: one for each traffic class and direction.
+//! The QUIC streams of a *link*, which is the connection between two servers.
 //!
-//! Packet loss delays only the class it hits, and nothing waits behind bulk data. The first byte of
-//! a stream is its class, followed by frames. A client connection has no classes, only the one
-//! bidirectional stream that the client opens.
+//! Every frame between servers belongs to one of four traffic classes ([`Class`]): control, live
+//! events, presence, or catching up on missed events. Each server opens one unidirectional stream
+//! for each class. So a lost packet delays only its own class, and nothing waits behind bulk data.
+//! The first byte of a stream names its class, and frames follow.
+//!
+//! [`LinkStreams`] opens this server's four streams, and [`ClassStreams`] accepts those of the
+//! other server.
 
 use chatty_protocol::wire::frame::Class;
 use quinn::{Connection, ConnectionError, ReadExactError, RecvStream, WriteError};
@@ -24,10 +28,12 @@ pub fn class_from_byte(byte: u8) -> Option<Class> {
     Class::ALL.into_iter().find(|&class| class_to_byte(class) == byte)
 }
 
-/// The QUIC stream priority. Higher numbers are sent first, and equal ones alternate packet by
-/// packet, so new events hardly wait for a catch-up. If new events always went first, they could
-/// saturate a slow link forever, and the other server could apply none of them because the earlier
-/// events would never arrive.
+/// The QUIC stream priority of a class. Higher numbers are sent first, and streams with equal
+/// numbers take turns packet by packet.
+///
+/// `Live` and `CatchUp` are equal on purpose. Taking turns hardly delays new events. If new events
+/// always went first, they could saturate a slow link forever. The other server could then apply
+/// none of them, because the earlier events would never arrive.
 const fn priority(class: Class) -> i32 {
     match class {
         Class::Control => 1,
@@ -42,7 +48,7 @@ pub enum LinkError {
     /// The connection ended.
     #[error("the link was lost: {0}")]
     Lost(#[from] ConnectionError),
-    /// The peer stopped one of our streams.
+    /// The other server stopped one of our streams.
     #[error("the other server stopped a stream: {0}")]
     Write(#[from] WriteError),
     /// A stream ended before its first byte.
@@ -51,12 +57,12 @@ pub enum LinkError {
     /// The first byte of a stream is not a known class.
     #[error("a stream of unknown class {0}; does the other server run a newer version?")]
     UnknownClass(u8),
-    /// A second stream of a class.
+    /// The other server opened a second stream of this class.
     #[error("a second stream of class {0:?}")]
     Duplicate(Class),
 }
 
-/// The four outgoing streams of a link.
+/// The four outgoing streams of a link, in the order of [`Class::ALL`].
 #[derive(Debug)]
 pub struct LinkStreams([FrameWriter; 4]);
 
@@ -75,7 +81,7 @@ impl LinkStreams {
         ]))
     }
 
-    /// The stream of a class.
+    /// Returns the writer for the frames of a class.
     pub fn class(&mut self, class: Class) -> &mut FrameWriter {
         class.of(self.0.each_mut())
     }
@@ -86,6 +92,7 @@ impl LinkStreams {
     }
 }
 
+/// Opens the stream of one class, and writes the byte that names the class.
 async fn open_class(connection: &Connection, class: Class) -> Result<FrameWriter, LinkError> {
     let mut stream = connection.open_uni().await?;
     stream.set_priority(priority(class)).map_err(|_| WriteError::ClosedStream)?;
@@ -93,52 +100,50 @@ async fn open_class(connection: &Connection, class: Class) -> Result<FrameWriter
     Ok(FrameWriter::new(stream))
 }
 
-/// Accepts the four incoming streams of a link as they arrive.
+/// Prepares to accept the four incoming streams of a link. Get them with [`ClassStreams::next`].
 pub fn accept_classes(connection: &Connection) -> ClassStreams {
-    ClassStreams { connection: connection.clone(), seen: [StreamState::Missing; 4], opening: None }
+    ClassStreams { connection: connection.clone(), has_arrived: [false; 4], unidentified: None }
 }
 
-/// See [`accept_classes`].
+/// Accepts the four incoming streams of a link as they arrive. [`accept_classes`] creates it.
 #[derive(Debug)]
 pub struct ClassStreams {
     connection: Connection,
-    seen: [StreamState; 4],
-    /// A stream that was accepted but whose first byte has not arrived.
-    opening: Option<RecvStream>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum StreamState {
-    Missing,
-    Opened,
+    /// Whether the stream of each class has arrived, in the order of [`Class::ALL`].
+    has_arrived: [bool; 4],
+    /// A stream that was accepted, but whose first byte has not been read. It is stored here so
+    /// that a cancelled call of [`Self::next`] doesn't lose it.
+    unidentified: Option<RecvStream>,
 }
 
 impl ClassStreams {
-    /// Returns the next stream, or `None` after all four. Cancel safe.
+    /// Returns the next stream with its class, or `None` after all four. Cancel safe.
     ///
     /// # Errors
-    /// See [`LinkError`]; close the connection.
+    /// See [`LinkError`]. The caller must then close the connection.
     pub async fn next(&mut self) -> Result<Option<(Class, FrameReader<RecvStream>)>, LinkError> {
-        if self.seen == [StreamState::Opened; 4] {
+        if self.has_arrived == [true; 4] {
             return Ok(None);
         }
 
-        let stream = match &mut self.opening {
+        // Continue with the stream that a cancelled call has left, or accept a new one.
+        let stream = match &mut self.unidentified {
             Some(stream) => stream,
-            none => none.insert(self.connection.accept_uni().await?),
+            vacant => vacant.insert(self.connection.accept_uni().await?),
         };
-        let mut byte = [0];
-        stream.read_exact(&mut byte).await.map_err(LinkError::NoClass)?;
+        let mut buffer = [0];
+        stream.read_exact(&mut buffer).await.map_err(LinkError::NoClass)?;
+        let [first_byte] = buffer;
+        let class = class_from_byte(first_byte).ok_or(LinkError::UnknownClass(first_byte))?;
 
-        let [byte] = byte;
-        let class = class_from_byte(byte).ok_or(LinkError::UnknownClass(byte))?;
-        let Some(seen) = self.seen.get_mut(class as usize) else {
-            return Err(LinkError::UnknownClass(byte));
-        };
-        if std::mem::replace(seen, StreamState::Opened) == StreamState::Opened {
+        let has_arrived = &mut self.has_arrived[class as usize];
+        if *has_arrived {
             return Err(LinkError::Duplicate(class));
         }
-        Ok(self.opening.take().map(|stream| (class, FrameReader::new(stream))))
+        *has_arrived = true;
+
+        // `unidentified` is always `Some` here.
+        Ok(self.unidentified.take().map(|stream| (class, FrameReader::new(stream))))
     }
 }
 
