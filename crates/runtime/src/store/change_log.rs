@@ -1,4 +1,14 @@
-//! Records which rows are written while a purge copies the database.
+//! Records what is written to the database during a purge.
+//!
+//! A purge (`purge.rs`) removes erased text from the disk by copying the database while the server
+//! keeps writing. The writer reports each batch here, so that the purge learns two things:
+//!
+//! - Which rows have changed since the copy began. The purge copies them again.
+//! - Whether an event was erased since the purge began. Its text may already be in the copy, so
+//!   another purge is needed later.
+//!
+//! A purge first calls [`ChangeLog::start`], and later, when it begins to copy,
+//! [`ChangeLog::start_recording_rows`].
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -7,20 +17,25 @@ use fjall::UserKey;
 
 use super::Table;
 
-/// The most rows that are remembered, about 40 MiB. Beyond that, the purge fails.
+/// The most changed rows that may wait to be copied. Their keys take about 40 MiB. With more, the
+/// purge fails.
 pub(super) const CHANGED_ROWS_MAX: usize = 400_000;
 
-/// The keys of rows that were written or removed.
+/// The rows that were written or removed, each as its keyspace and its key.
 pub(super) type ChangedRows = BTreeSet<(Table, UserKey)>;
 
-/// The changes of one open database. It records nothing unless it was started.
+/// The changes to one open database. It holds `None`, and records nothing, unless a purge is
+/// running.
 #[derive(Default)]
 pub(super) struct ChangeLog(Mutex<Option<Changes>>);
 
+/// What has been recorded for the running purge.
 #[derive(Default)]
 struct Changes {
-    /// `None` until the copy starts, and once there were too many.
+    /// The rows that wait to be copied again. This is `None` until the copy begins, and again once
+    /// there have been more than [`CHANGED_ROWS_MAX`].
     rows: Option<ChangedRows>,
+    /// The Unix millisecond at which an event was first erased during the purge.
     first_erasure_ms: Option<u64>,
 }
 
@@ -29,46 +44,57 @@ impl ChangeLog {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Starts watching for erasures.
+    /// Starts recording erasures, but not rows yet.
     pub(super) fn start(&self) {
         *self.lock() = Some(Changes::default());
     }
 
-    /// Starts recording rows too. No batch may be half collected.
-    pub(super) fn start_rows(&self) {
+    /// Starts recording the changed rows too. Call this only between two batches, because the
+    /// writer decides at the start of a batch whether to collect its keys.
+    pub(super) fn start_recording_rows(&self) {
         if let Some(changes) = &mut *self.lock() {
             changes.rows = Some(ChangedRows::new());
         }
     }
 
+    /// Stops recording, and forgets what was recorded.
     pub(super) fn stop(&self) {
         *self.lock() = None;
     }
 
-    pub(super) fn records_rows(&self) -> bool {
+    pub(super) fn is_recording_rows(&self) -> bool {
         self.lock().as_ref().is_some_and(|changes| changes.rows.is_some())
     }
 
-    /// Adds the rows of a committed batch, and its time if it erased an event.
+    /// Records a committed batch. `erased_ms` is the batch's Unix millisecond if it erased an
+    /// event.
     pub(super) fn record(&self, rows: Vec<(Table, UserKey)>, erased_ms: Option<u64>) {
         let Some(changes) = &mut *self.lock() else { return };
         changes.first_erasure_ms = changes.first_erasure_ms.or(erased_ms);
-        if let Some(changed) = &mut changes.rows {
-            changed.extend(rows);
+
+        let Some(changed_rows) = &mut changes.rows else { return };
+        changed_rows.extend(rows);
+        if changed_rows.len() > CHANGED_ROWS_MAX {
+            // Give up. The purge finds out when it next calls `take_rows`.
+            changes.rows = None;
         }
-        changes.rows.take_if(|changed| changed.len() > CHANGED_ROWS_MAX);
     }
 
-    pub(super) fn len(&self) -> usize {
-        self.lock().as_ref().and_then(|changes| changes.rows.as_ref()).map_or(0, BTreeSet::len)
+    /// The number of recorded rows that have not been taken yet.
+    pub(super) fn row_count(&self) -> usize {
+        let Some(changes) = &*self.lock() else { return 0 };
+        changes.rows.as_ref().map_or(0, BTreeSet::len)
     }
 
-    /// Takes the rows recorded since the last call. `None` means that some were missed.
-    pub(super) fn take(&self) -> Option<ChangedRows> {
-        self.lock().as_mut()?.rows.as_mut().map(std::mem::take)
+    /// Takes the rows recorded since the last call, and goes on recording. Returns `None` if rows
+    /// are not being recorded, so that some changes may have been missed.
+    pub(super) fn take_rows(&self) -> Option<ChangedRows> {
+        let mut changes = self.lock();
+        let rows = changes.as_mut()?.rows.as_mut()?;
+        Some(std::mem::take(rows))
     }
 
-    /// The Unix millisecond at which an event was first erased since the start.
+    /// The Unix millisecond at which an event was first erased since [`Self::start`], if any was.
     pub(super) fn first_erasure_ms(&self) -> Option<u64> {
         self.lock().as_ref()?.first_erasure_ms
     }

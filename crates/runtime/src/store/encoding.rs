@@ -1,9 +1,17 @@
-//! The encoding of rows. Keys are big-endian, so that byte order matches the order of sequence
-//! numbers, timelines and time. Values have a fixed width where possible, and use postcard
-//! otherwise.
+//! Encodes and decodes the keys and values of the database's rows. `tables.rs` lists the keyspaces,
+//! the sorted maps that hold the rows.
 //!
-//! IDs are stored in full. Short numbers for origins and rooms would save a third of a key, but
-//! every read would need a second lookup, and blocks on disk use prefix compression anyway.
+//! For most kinds of row, `…_key` and `…_value` encode, and `read_…` decodes. Decoding never
+//! panics: malformed bytes give an error or `None`. A row's *key* is a byte string. It should not
+//! be confused with [`Key`], an event's position in a timeline, which is called a *timeline key*
+//! here.
+//!
+//! Numbers in keys are big-endian, so that the rows sort by sequence number or by time. Values have
+//! a fixed width where possible. The others use postcard, the serde format that `to_bytes` writes.
+//!
+//! IDs are stored in full, as 16 bytes. Short numbers for origins and rooms would save a third of a
+//! key, but every read would need a second lookup, and blocks on disk use prefix compression
+//! anyway.
 
 use chatty_core::chat::features::SINCE;
 use chatty_core::event::{Event, Identity};
@@ -17,49 +25,55 @@ use chatty_core::store::{
 };
 use chatty_core::time::{Hlc, Key};
 
-/// The format of a database in which no feature has written a change yet.
+/// The data format of a database in which no feature has stored anything yet.
 pub(super) const FORMAT: u32 = 2;
-/// The previous format, which is still read. It has one row per event.
+/// The oldest data format, which is still read. It has one row per event.
 pub(super) const FORMAT_BEFORE: u32 = 1;
-/// The minimum format after a feature's first change: the server version that enforces it. This
-/// keeps older programs away from the data, since the first release would treat such a register as
-/// damage and others would not enforce it. Until then, a downgrade is possible.
+
+/// The lowest format that a database may have once a feature has stored data in it. Its number is
+/// the first minor version that enforces the feature.
+///
+/// Raising the format keeps older programs away from the data. The first release would treat the
+/// feature's registers as damage, and others would not enforce them. So a downgrade is possible
+/// only until the feature is first used.
 pub(super) fn format_with(feature: u16) -> u32 {
     SINCE.needed(feature).into()
 }
 
-/// Rows of the keyspace `meta` begin with one of these.
+/// The first byte of a key in the `meta` keyspace, which says what kind of row it is. A `u8` begins
+/// the keys of many rows. A `&[u8]` is the whole key of a single row.
 pub(super) mod tag {
     /// The format number.
     pub(crate) const FORMAT: &[u8] = b"f";
-    /// The newest run of this server, and the version of its program.
+    /// The latest run of this server, and the version of its program.
     pub(crate) const RUN: &[u8] = b"o";
-    /// How far a log goes.
+    /// The *head* of a log: its length, and the chain and timestamp of its last event.
     pub(crate) const LOG: u8 = b'l';
-    /// How much of a log another server reported holding.
+    /// How many events of a log another server has reported to be on its disk.
     pub(crate) const DISK: u8 = b'd';
-    /// The identity that holds a server name.
+    /// The *holder* of a server name: the disk that currently has that name.
     pub(crate) const NAME_HOLDER: u8 = b's';
-    /// A file whose message is in a timeline.
+    /// An attached file whose message is in a timeline.
     pub(crate) const FILE: u8 = b'a';
-    /// A room's checksum.
+    /// The checksum of a room's timeline.
     pub(crate) const SUM: u8 = b'r';
-    /// An entry of a list of Activity. Older releases ignore it.
+    /// An entry of an Activity list (`activity_lists.rs`). Older releases ignore it.
     pub(crate) const LISTED: u8 = b'i';
-    /// A copy of [`RUN`], from the last run that kept those lists current.
+    /// A copy of [`RUN`], from the last run that kept the Activity lists up to date.
     pub(crate) const LISTED_BY: &[u8] = b"j";
     /// The health of this disk.
     pub(crate) const HEALTH: &[u8] = b"h";
     /// The cluster time at the last write. Older releases ignore it.
     pub(crate) const TIME: &[u8] = b"t";
-    /// The Unix millisecond of the first erasure since the last purge. Older releases ignore it.
+    /// The Unix millisecond at which an event was first erased since the last purge. The row is
+    /// absent if no purge is needed. Older releases ignore it.
     pub(crate) const UNPURGED: &[u8] = b"u";
 }
 
-/// The length of a log's ID in a key: its origin and its shard.
+/// The length of a log's ID in a key: 16 bytes for its origin, and 2 for its shard.
 const LOG_ID_BYTES: usize = 18;
 
-/// A key in the `log` keyspace: (origin, shard, seq of the first event).
+/// A key in the `log` keyspace: (origin, shard, sequence number of the row's first event).
 pub(super) fn event_key(log: Log, seq: u64) -> [u8; 26] {
     let mut key = [0; 26];
     key[..16].copy_from_slice(&log.origin.to_bytes());
@@ -68,38 +82,46 @@ pub(super) fn event_key(log: Log, seq: u64) -> [u8; 26] {
     key
 }
 
-/// The maximum number of events in a row of `log`.
-pub(super) const CHUNK_EVENTS: u64 = 32;
-/// The maximum size of a row with several events: one disk block, which is read whole anyway.
-const CHUNK_BYTES: usize = 4096;
+/// The maximum number of events in a [`Chunk`].
+pub(super) const CHUNK_EVENTS_MAX: u64 = 32;
+/// The maximum size of a chunk with several events: one disk block, which is read whole anyway.
+const CHUNK_BYTES_MAX: usize = 4096;
 
-/// Consecutive events of a log that share a row, keyed by the number of the first, because a row's
-/// overhead exceeds its contents. Each event is preceded by its chain hash.
+/// A value in the `log` keyspace: consecutive events of one log, each preceded by its chain. Events
+/// share a row because the overhead of a row is larger than a typical event.
 #[derive(Default)]
 pub(super) struct Chunk {
-    events: u64,
+    event_count: u64,
+    /// The encoded events.
     value: Vec<u8>,
 }
 
 impl Chunk {
-    /// Whether the next event fits into this row.
-    pub(super) fn has_room(&self, entry: &Entry) -> bool {
-        let bytes = self.value.len() + size_of::<u64>() + entry.event.cost();
-        self.events < CHUNK_EVENTS && bytes <= CHUNK_BYTES
+    /// Whether one more event fits into this chunk.
+    pub(super) fn can_fit(&self, entry: &Entry) -> bool {
+        let bytes = self.value.len() + Self::estimated_bytes(entry);
+        self.event_count < CHUNK_EVENTS_MAX && bytes <= CHUNK_BYTES_MAX
     }
 
-    /// Adds the next event.
+    /// Appends the log's next event.
     pub(super) fn push(&mut self, entry: &Entry) {
         let mut value = std::mem::take(&mut self.value);
-        let bytes = size_of::<u64>() + entry.event.cost();
 
-        // Most rows have one event. If there is a second, more usually follow.
-        let others = if self.events == 0 { 0 } else { CHUNK_BYTES.saturating_sub(value.len()) };
-        value.reserve_exact(bytes.max(others));
-        self.events += 1;
+        // Most chunks have one event, so the first gets only the memory that it needs. If there is
+        // a second, more usually follow, so memory for a full chunk is reserved.
+        let rest_of_chunk =
+            if self.event_count == 0 { 0 } else { CHUNK_BYTES_MAX.saturating_sub(value.len()) };
+        value.reserve_exact(Self::estimated_bytes(entry).max(rest_of_chunk));
+
+        self.event_count += 1;
         value.extend(entry.chain.to_be_bytes());
         // Serializing plain data into a vector cannot fail.
         self.value = postcard::to_extend(&*entry.event, value).unwrap_or_default();
+    }
+
+    /// The approximate size of an event and its chain in a chunk.
+    fn estimated_bytes(entry: &Entry) -> usize {
+        size_of::<u64>() + entry.event.cost()
     }
 
     pub(super) fn into_value(self) -> Vec<u8> {
@@ -107,49 +129,55 @@ impl Chunk {
     }
 }
 
-/// Decodes the events of a row, of which the first has the number `seq`. An error is the last item.
+/// Decodes the events of a [`Chunk`]. The iterator ends after the first error.
 pub(super) fn read_chunk(
     log: Log,
-    mut seq: u64,
+    first_seq: u64,
     value: &[u8],
 ) -> impl Iterator<Item = Result<Entry, StoreError>> {
-    let mut rest = Some(value);
+    let mut seq = first_seq;
+    // This is `None` after the last event or an error. An empty value is an error too.
+    let mut unread = Some(value);
     std::iter::from_fn(move || {
-        let read = read_event(log, seq, rest.take()?);
-        if let Ok((_, after)) = &read {
-            if !after.is_empty() {
-                rest = Some(*after);
-            }
-            seq = seq.saturating_add(1);
+        let bytes = unread.take()?;
+        let (entry, rest) = match read_event(log, seq, bytes) {
+            Ok(decoded) => decoded,
+            Err(error) => return Some(Err(error)),
+        };
+
+        if !rest.is_empty() {
+            unread = Some(rest);
         }
-        Some(read.map(|(entry, _)| entry))
+        seq = seq.saturating_add(1);
+        Some(Ok(entry))
     })
 }
 
-/// Decodes the event at the start of `value`, and also returns the remaining bytes.
+/// Decodes the event at the start of `value`, which must have the sequence number `seq`. Also
+/// returns the remaining bytes.
 fn read_event(log: Log, seq: u64, value: &[u8]) -> Result<(Entry, &[u8]), StoreError> {
-    let bad = || StoreError::Corrupt(format!("event {seq} of log {log} does not parse"));
+    let malformed = || StoreError::Corrupt(format!("event {seq} of log {log} does not parse"));
     let mut cursor = Cursor(value);
-    let chain = cursor.u64().ok_or_else(bad)?;
-    let (event, rest) = postcard::take_from_bytes::<Event>(cursor.0).map_err(|_| bad())?;
+    let chain = cursor.u64().ok_or_else(malformed)?;
+    let (event, rest) = postcard::take_from_bytes::<Event>(cursor.0).map_err(|_| malformed())?;
     if event.seq != seq {
-        return Err(bad());
+        return Err(malformed());
     }
     Ok((Entry { log, event: event.into(), chain }, rest))
 }
 
-/// The log that an event's key begins with.
+/// Decodes the log in an [`event_key`].
 pub(super) fn log_of_event_key(key: &[u8]) -> Option<Log> {
     Cursor(key).log()
 }
 
-/// The sequence number at the end of an event's key.
+/// Decodes the sequence number in an [`event_key`].
 pub(super) fn event_seq(key: &[u8]) -> Result<u64, StoreError> {
     let seq = key.get(LOG_ID_BYTES..).and_then(|seq| seq.try_into().ok()).map(u64::from_be_bytes);
     seq.ok_or_else(|| StoreError::Corrupt("a key of the logs has the wrong length".into()))
 }
 
-/// A key in the `tl` keyspace, which holds the timelines: (room, hlc, origin, seq).
+/// A key in the `tl` keyspace, which holds the timelines: (room, timeline key).
 pub(super) fn position_key(room: RoomId, key: Key) -> [u8; 48] {
     let mut bytes = [0; 48];
     bytes[..16].copy_from_slice(&room.to_bytes());
@@ -157,14 +185,17 @@ pub(super) fn position_key(room: RoomId, key: Key) -> [u8; 48] {
     bytes
 }
 
+/// Decodes the timeline key in a [`position_key`], after the 16 bytes of the room.
 pub(super) fn read_position(bytes: &[u8]) -> Result<Key, StoreError> {
     let key = bytes.get(16..).and_then(read_key);
     key.ok_or_else(|| StoreError::Corrupt("a key of the timelines has the wrong length".into()))
 }
 
-/// The length of an encoded [`Key`]. Encoded keys sort in the same order as the keys themselves.
+/// The length of an encoded timeline key.
 pub(super) const KEY_BYTES: usize = 32;
 
+/// Encodes a timeline key as (timestamp, origin, sequence number). The bytes sort in the same order
+/// as the timeline keys themselves.
 pub(super) fn key_bytes(key: Key) -> [u8; KEY_BYTES] {
     let mut bytes = [0; KEY_BYTES];
     bytes[..8].copy_from_slice(&key.hlc.bits().to_be_bytes());
@@ -173,17 +204,19 @@ pub(super) fn key_bytes(key: Key) -> [u8; KEY_BYTES] {
     bytes
 }
 
+/// Decodes [`key_bytes`]. Returns `None` if the length is wrong.
 pub(super) fn read_key(bytes: &[u8]) -> Option<Key> {
     let mut cursor = Cursor(bytes);
     let hlc = Hlc::from_bits(cursor.u64()?);
     let key = Key { hlc, origin: Origin::from_bytes(cursor.array()?), seq: cursor.u64()? };
-    cursor.0.is_empty().then_some(key)
+    cursor.is_at_end().then_some(key)
 }
 
-/// A key in the `mid` keyspace: (mid, account, room).
+/// Encodes a message's identity as (message ID, author, room). This is the key in the `mid` and
+/// `annotations` keyspaces.
 ///
-/// The message ID comes first because it begins with its time. New rows then come near the end, so
-/// a lookup of a new ID opens no old table, and compaction moves tables without rewriting them.
+/// The message ID comes first because it begins with its time. New rows then sort near the end. So
+/// looking up a new ID opens no old table file, and compaction moves files without rewriting them.
 pub(super) fn identity_key(identity: &Identity) -> [u8; 48] {
     let Identity { room, account, mid } = identity;
     let mut key = [0; 48];
@@ -194,13 +227,13 @@ pub(super) fn identity_key(identity: &Identity) -> [u8; 48] {
 }
 
 pub(super) fn read_identity(key: &[u8]) -> Result<Identity, StoreError> {
-    let bad = || StoreError::Corrupt("a message key has the wrong length".into());
+    let malformed = || StoreError::Corrupt("a message key has the wrong length".into());
     let mut cursor = Cursor(key);
-    let mid = Mid::from_bytes(cursor.array().ok_or_else(bad)?);
-    let account = AccountId::from_bytes(cursor.array().ok_or_else(bad)?);
-    let room = RoomId::from_bytes(cursor.array().ok_or_else(bad)?);
-    if !cursor.0.is_empty() {
-        return Err(bad());
+    let mid = Mid::from_bytes(cursor.array().ok_or_else(malformed)?);
+    let account = AccountId::from_bytes(cursor.array().ok_or_else(malformed)?);
+    let room = RoomId::from_bytes(cursor.array().ok_or_else(malformed)?);
+    if !cursor.is_at_end() {
+        return Err(malformed());
     }
     Ok(Identity { room, account, mid })
 }
@@ -219,17 +252,21 @@ pub(super) fn read_register_key(key: &[u8]) -> Result<RegisterKey, StoreError> {
         .map_err(|_| StoreError::Corrupt("a register key does not parse".into()))
 }
 
+/// Decodes a register's value, and checks that it is the kind of value that belongs to `key`.
 pub(super) fn read_register(key: &RegisterKey, value: &[u8]) -> Result<Register, StoreError> {
-    let read = postcard::from_bytes(value).ok();
-    read.filter(|value: &Register| value.is_of(key))
+    let register: Option<Register> = postcard::from_bytes(value).ok();
+    register
+        .filter(|register| register.is_of(key))
         .ok_or_else(|| StoreError::Corrupt(format!("the register {key:?} does not parse")))
 }
 
-/// Starts a value of `lost` that is not a register's key. No such key starts with it.
+/// The first byte of a [`successor_value`] that is not a register. No register's key starts with
+/// it.
 const OTHER_SUCCESSOR: u8 = 0x7f;
 
-/// A value in the `lost` keyspace: what superseded an event. A register is stored as its bare key,
-/// because earlier releases wrote nothing else.
+/// A value in the `lost` keyspace, which lists the events that wait to be erased. An event's
+/// *successor* is what superseded it. A register is stored as its bare key, because earlier
+/// releases had no other kind of successor.
 pub(super) fn successor_value(successor: &Successor) -> Vec<u8> {
     match successor {
         Successor::Register(register) => register_key(register),
@@ -238,13 +275,14 @@ pub(super) fn successor_value(successor: &Successor) -> Vec<u8> {
 }
 
 pub(super) fn read_successor(value: &[u8]) -> Result<Successor, StoreError> {
-    let Some((&OTHER_SUCCESSOR, other)) = value.split_first() else {
-        return read_register_key(value).map(Successor::Register);
-    };
-    postcard::from_bytes(other)
-        .map_err(|_| StoreError::Corrupt("the row of a deleted event does not parse".into()))
+    match value.split_first() {
+        Some((&OTHER_SUCCESSOR, encoded)) => postcard::from_bytes(encoded)
+            .map_err(|_| StoreError::Corrupt("the row of a deleted event does not parse".into())),
+        _ => read_register_key(value).map(Successor::Register),
+    }
 }
 
+/// Decodes a value in the `annotations` keyspace. `message` is only used in the error.
 pub(super) fn read_annotations(
     message: &Identity,
     value: &[u8],
@@ -254,33 +292,40 @@ pub(super) fn read_annotations(
     })
 }
 
-/// The key of the `meta` row that says how far a log goes.
+/// Encodes a log's ID, which is how an [`event_key`] begins.
+fn log_id_bytes(log: Log) -> impl Iterator<Item = u8> {
+    event_key(log, 0).into_iter().take(LOG_ID_BYTES)
+}
+
+/// The key of the `meta` row that holds a log's head.
 pub(super) fn log_key(log: Log) -> Vec<u8> {
     let mut key = vec![tag::LOG];
-    key.extend(event_key(log, 0).iter().take(LOG_ID_BYTES));
+    key.extend(log_id_bytes(log));
     key
 }
 
-pub(super) fn log_value(held: &LoadedLog) -> [u8; 24] {
+/// Encodes a log's head as (event count, chain, timestamp).
+pub(super) fn head_value(head: &LoadedLog) -> [u8; 24] {
     let mut value = [0; 24];
-    value[..8].copy_from_slice(&held.upto.to_be_bytes());
-    value[8..16].copy_from_slice(&held.chain.to_be_bytes());
-    value[16..].copy_from_slice(&held.hlc.bits().to_be_bytes());
+    value[..8].copy_from_slice(&head.upto.to_be_bytes());
+    value[8..16].copy_from_slice(&head.chain.to_be_bytes());
+    value[16..].copy_from_slice(&head.hlc.bits().to_be_bytes());
     value
 }
 
-pub(super) fn read_log(key: &[u8], value: &[u8]) -> Option<LoadedLog> {
-    let mut key = Cursor(key.get(1..)?);
+pub(super) fn read_head(key: &[u8], value: &[u8]) -> Option<LoadedLog> {
+    let mut key = Cursor(after_tag(key)?);
     let mut value = Cursor(value);
-    let held = LoadedLog {
+    let head = LoadedLog {
         log: key.log()?,
-        upto: value.upto()?,
+        upto: value.event_count()?,
         chain: value.u64()?,
         hlc: Hlc::from_bits(value.u64()?),
     };
-    key.0.is_empty().then_some(held)
+    key.is_at_end().then_some(head)
 }
 
+/// The start of every [`disk_key`] of a server.
 pub(super) fn disk_prefix(server: ServerId) -> Vec<u8> {
     let mut key = vec![tag::DISK];
     key.extend(server.to_bytes());
@@ -290,32 +335,39 @@ pub(super) fn disk_prefix(server: ServerId) -> Vec<u8> {
 /// The key of the `meta` row that says how much of a log another server holds.
 pub(super) fn disk_key(server: ServerId, log: Log) -> Vec<u8> {
     let mut key = disk_prefix(server);
-    key.extend(event_key(log, 0).iter().take(LOG_ID_BYTES));
+    key.extend(log_id_bytes(log));
     key
 }
 
+/// Decodes a row with a [`disk_key`] as `(server, log, number of events on that server's disk)`.
 pub(super) fn read_disk(key: &[u8], value: &[u8]) -> Option<(ServerId, Log, u64)> {
-    let mut key = Cursor(key.get(1..)?);
-    let held = (ServerId::from_bytes(key.array()?), key.log()?, Cursor(value).upto()?);
-    key.0.is_empty().then_some(held)
+    let mut key = Cursor(after_tag(key)?);
+    let server = ServerId::from_bytes(key.array()?);
+    let log = key.log()?;
+    let event_count = Cursor(value).event_count()?;
+    key.is_at_end().then_some((server, log, event_count))
 }
 
+/// The key of the `meta` row that says which disk has a server name.
 pub(super) fn name_holder_key(server_name: &ServerName) -> Vec<u8> {
     let mut key = vec![tag::NAME_HOLDER];
     key.extend(server_name.as_str().as_bytes());
     key
 }
 
+/// Encodes a name's holder as (disk ID, generation of its certificate, minor version if known).
 pub(super) fn name_holder_value(holder: &NameHolder) -> Vec<u8> {
     let mut value = holder.server.to_bytes().to_vec();
     value.extend(holder.generation.to_be_bytes());
-    // This goes last, where the first release does not look.
-    value.extend(holder.minor.map(u16::to_be_bytes).into_iter().flatten());
+    // The version goes last, so that the first release, which has no such field, ignores it.
+    if let Some(minor) = holder.minor {
+        value.extend(minor.to_be_bytes());
+    }
     value
 }
 
 pub(super) fn read_name_holder(key: &[u8], value: &[u8]) -> Option<NameHolder> {
-    let name = std::str::from_utf8(key.get(1..)?).ok()?;
+    let name = std::str::from_utf8(after_tag(key)?).ok()?;
     let mut value = Cursor(value);
     Some(NameHolder {
         slot: ServerName::new(name).ok()?,
@@ -346,24 +398,29 @@ pub(super) fn time_value(time: SavedTime) -> Vec<u8> {
 pub(super) fn read_time(value: &[u8]) -> Result<SavedTime, StoreError> {
     let ((agreed_ms, stamped_ms), rest) = postcard::take_from_bytes(value)
         .map_err(|_| StoreError::Corrupt("the saved cluster time does not parse".into()))?;
-    // Rows of earlier versions end here.
+    // Earlier releases wrote fewer fields. A missing one is read as 0.
     let (confirmed_ms, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
     let offset_ms = postcard::from_bytes(rest).unwrap_or(0);
     Ok(SavedTime { agreed_ms, stamped_ms, confirmed_ms, offset_ms })
 }
 
-pub(super) fn sum_key(room: RoomId) -> [u8; 17] {
-    let mut key = [tag::SUM; 17];
-    key[1..].copy_from_slice(&room.to_bytes());
-    key
-}
-
+/// The key of the `meta` row that describes a message's attached file.
 pub(super) fn file_key(message: &Identity) -> Vec<u8> {
     [&[tag::FILE][..], &identity_key(message)].concat()
 }
 
 pub(super) fn read_file(key: &[u8], value: &[u8]) -> Option<(Identity, FileRow)> {
-    Some((read_identity(key.get(1..)?).ok()?, postcard::from_bytes(value).ok()?))
+    let message = read_identity(after_tag(key)?).ok()?;
+    let file = postcard::from_bytes(value).ok()?;
+    Some((message, file))
+}
+
+/// The key of the `meta` row that holds a room's checksum.
+pub(super) fn sum_key(room: RoomId) -> [u8; 17] {
+    let mut key = [0; 17];
+    key[0] = tag::SUM;
+    key[1..].copy_from_slice(&room.to_bytes());
+    key
 }
 
 pub(super) fn sum_value(sum: RoomChecksum) -> [u8; 16] {
@@ -374,28 +431,38 @@ pub(super) fn sum_value(sum: RoomChecksum) -> [u8; 16] {
 }
 
 pub(super) fn read_sum(key: &[u8], value: &[u8]) -> Option<(RoomId, RoomChecksum)> {
-    let room = RoomId::from_bytes(key.get(1..)?.try_into().ok()?);
+    let room = RoomId::from_bytes(after_tag(key)?.try_into().ok()?);
     let mut value = Cursor(value);
     Some((room, RoomChecksum { messages: value.u64()?, digest: value.u64()? }))
 }
 
-/// The bytes that are left to decode. Each method returns `None` if there are too few.
+/// The rest of a key in `meta`, after its [`tag`].
+fn after_tag(key: &[u8]) -> Option<&[u8]> {
+    key.get(1..)
+}
+
+/// The bytes that are left to decode. Each read consumes some, or returns `None` if too few are
+/// left.
 struct Cursor<'a>(&'a [u8]);
 
 impl Cursor<'_> {
+    fn is_at_end(&self) -> bool {
+        self.0.is_empty()
+    }
+
     fn array<const N: usize>(&mut self) -> Option<[u8; N]> {
-        let (head, rest) = self.0.split_first_chunk()?;
+        let (array, rest) = self.0.split_first_chunk()?;
         self.0 = rest;
-        Some(*head)
+        Some(*array)
     }
 
     fn u64(&mut self) -> Option<u64> {
         self.array().map(u64::from_be_bytes)
     }
 
-    /// Reads a log's event count.
-    fn upto(&mut self) -> Option<u64> {
-        self.u64().filter(|upto| *upto <= SEQ_MAX)
+    /// Reads a log's event count. Returns `None` if no log can be that long.
+    fn event_count(&mut self) -> Option<u64> {
+        self.u64().filter(|count| *count <= SEQ_MAX)
     }
 
     fn log(&mut self) -> Option<Log> {
@@ -409,7 +476,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn key() -> impl Strategy<Value = Key> {
+    fn any_key() -> impl Strategy<Value = Key> {
         (any::<u64>(), any::<u128>(), any::<u64>()).prop_map(|(hlc, origin, seq)| Key {
             hlc: Hlc::from_bits(hlc),
             origin: Origin::new(origin),
@@ -428,8 +495,8 @@ mod tests {
         assert!(read_identity(&longer(&key)).is_err());
         let key = log_key(log);
         let value = [0; 24];
-        assert!(read_log(&key, &value).is_some());
-        assert!(read_log(&longer(&key), &value).is_none());
+        assert!(read_head(&key, &value).is_some());
+        assert!(read_head(&longer(&key), &value).is_none());
         let key = disk_key(ServerId::new(1), log);
         assert!(read_disk(&key, &value).is_some());
         assert!(read_disk(&longer(&key), &value).is_none());
@@ -437,7 +504,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn encoded_keys_keep_their_order(a in key(), b in key()) {
+        fn encoded_keys_keep_their_order(a in any_key(), b in any_key()) {
             prop_assert_eq!(a.cmp(&b), key_bytes(a).cmp(&key_bytes(b)));
             prop_assert_eq!(read_key(&key_bytes(a)), Some(a));
             prop_assert_eq!(read_position(&position_key(RoomId::new(7), a)), Ok(a));
@@ -446,7 +513,8 @@ mod tests {
         #[test]
         fn arbitrary_bytes_never_panic(key in prop::collection::vec(any::<u8>(), 0..60),
                                         value in prop::collection::vec(any::<u8>(), 0..60)) {
-            let _ = (read_log(&key, &value), read_disk(&key, &value), read_name_holder(&key, &value));
+            let _ = (read_head(&key, &value), read_disk(&key, &value));
+            let _ = read_name_holder(&key, &value);
             let _ = (read_sum(&key, &value), read_key(&value), read_position(&key));
             let _ = (event_seq(&key), read_chunk(Log::of(Origin::new(1)), 1, &value).count());
             let _ = read_register_key(&key).map(|key| read_register(&key, &value));

@@ -1,5 +1,15 @@
-//! An in-memory filter of recent message IDs. Nearly every incoming message is new, so this saves a
-//! database lookup that would find nothing.
+//! An in-memory filter that recognizes new messages without reading the database.
+//!
+//! To detect a resent message, the writer looks up the *identity* of each message: its ID, author
+//! and room. Nearly every message is new, so nearly every lookup would find nothing.
+//!
+//! A message ID contains the time at which it was made. The filter remembers every identity that
+//! was looked up and whose time is at or after a *cutoff*. At startup, the cutoff is just after the
+//! newest ID on disk. So an identity from the cutoff on that the filter doesn't remember is not on
+//! disk. Any other identity needs a lookup.
+//!
+//! To bound its memory, the filter has two *generations* of identities. When the young one is full,
+//! it replaces the old one. The cutoff then moves past the identities that are forgotten.
 
 use std::collections::HashSet;
 use std::hash::{BuildHasher as _, RandomState};
@@ -7,60 +17,71 @@ use std::mem;
 
 use chatty_core::event::Identity;
 
-/// Identities in each of the two halves: 8 bytes each, so 2 MiB in all with the room to grow.
-const HALF: usize = 65_536;
+/// The most identities in a generation. Each takes 8 bytes, so both generations together take about
+/// 2 MiB, including the spare capacity of their sets.
+const GENERATION_IDS: usize = 65_536;
 
-/// The identities that were looked up recently. It covers all message IDs from `cutoff_ms` on, so
-/// one that is absent is not on disk.
+/// The identities that the writer has looked up recently, and may therefore have written.
 pub(super) struct RecentIds {
     /// Randomly seeded, so that nobody can craft collisions.
     hasher: RandomState,
+    /// The Unix millisecond from which the two generations include every identity on disk.
     cutoff_ms: u64,
-    young: Half,
-    old: Half,
+    young: Generation,
+    old: Generation,
 }
 
-/// Hashes of identities. A collision only costs a disk lookup.
+/// A set of identities that are forgotten together.
 #[derive(Default)]
-struct Half {
+struct Generation {
+    /// The hashes of the identities. A collision only costs a lookup on disk.
     hashes: HashSet<u64>,
-    /// The newest of their message ids.
-    upto_ms: u64,
+    /// The Unix millisecond of the newest message ID among them.
+    newest_ms: u64,
 }
 
 impl RecentIds {
-    /// Creates an empty filter for a disk whose message IDs go up to this unix millisecond.
-    pub(super) fn after(upto_ms: u64) -> Self {
-        let cutoff_ms = upto_ms.saturating_add(1);
-        let young = Half::default();
-        let old = Half::default();
+    /// Creates an empty filter. `newest_on_disk_ms` is the Unix millisecond of the newest message
+    /// ID on disk.
+    pub(super) fn new(newest_on_disk_ms: u64) -> Self {
+        let cutoff_ms = newest_on_disk_ms.saturating_add(1);
+        let young = Generation::default();
+        let old = Generation::default();
         Self { hasher: RandomState::new(), cutoff_ms, young, old }
     }
 
-    /// Whether the identity is certainly not on disk. Also records that it may be from now on.
-    pub(super) fn is_new(&mut self, identity: &Identity) -> bool {
-        let ms = identity.mid.unix_ms();
-        // A scheduled ID may be a year ahead, and must not move the cutoff there.
-        if ms < self.cutoff_ms || identity.mid.is_scheduled() {
+    /// Records that an identity may be on disk from now on. Returns `true` if it is certainly new,
+    /// and `false` if only a lookup can tell.
+    pub(super) fn insert(&mut self, identity: &Identity) -> bool {
+        let mid_ms = identity.mid.unix_ms();
+
+        // The ID of a scheduled message has the time at which it is to be sent. That may be a year
+        // ahead, and must not move the cutoff there.
+        if mid_ms < self.cutoff_ms || identity.mid.is_scheduled() {
             return false;
         }
 
+        // `newest_ms` is raised even if the hash is known. The hash may be that of another, older
+        // identity, and when it is forgotten, the cutoff must move past this identity too.
         let hash = self.hasher.hash_one(identity);
-        let in_old = self.old.hashes.contains(&hash);
-        let half = if in_old { &mut self.old } else { &mut self.young };
-
-        // Also on a collision: the identity is forgotten with this half, so the cutoff must cover
-        // it.
-        half.upto_ms = half.upto_ms.max(ms);
-        if in_old || !half.hashes.insert(hash) {
+        if self.old.hashes.contains(&hash) {
+            self.old.newest_ms = self.old.newest_ms.max(mid_ms);
             return false;
         }
+        self.young.newest_ms = self.young.newest_ms.max(mid_ms);
 
-        if self.young.hashes.len() >= HALF {
-            let forgotten = mem::replace(&mut self.old, mem::take(&mut self.young));
-            self.cutoff_ms = self.cutoff_ms.max(forgotten.upto_ms.saturating_add(1));
+        let is_new = self.young.hashes.insert(hash);
+        if is_new && self.young.hashes.len() >= GENERATION_IDS {
+            self.forget_old_generation();
         }
-        true
+        is_new
+    }
+
+    /// Makes the young generation the old one, and moves the cutoff past what is forgotten.
+    fn forget_old_generation(&mut self) {
+        let young = mem::take(&mut self.young);
+        let forgotten = mem::replace(&mut self.old, young);
+        self.cutoff_ms = self.cutoff_ms.max(forgotten.newest_ms.saturating_add(1));
     }
 }
 
@@ -69,44 +90,53 @@ mod tests {
     use super::*;
     use chatty_core::id::{AccountId, Mid, RoomId};
 
-    fn of(ms: u64, n: u128) -> Identity {
-        Identity { room: RoomId::new(1), account: AccountId::new(1), mid: Mid::at(ms, n) }
+    fn message_at(ms: u64, random: u128) -> Identity {
+        Identity { room: RoomId::new(1), account: AccountId::new(1), mid: Mid::at(ms, random) }
     }
 
     #[test]
     fn only_unseen_ids_newer_than_the_disk_are_new() {
-        let mut newest = RecentIds::after(100);
-        assert!(!newest.is_new(&of(100, 1)), "the disk may have it");
-        assert!(newest.is_new(&of(101, 1)));
-        assert!(!newest.is_new(&of(101, 1)));
-        assert!(newest.is_new(&of(101, 2)));
+        let mut recent = RecentIds::new(100);
+        assert!(!recent.insert(&message_at(100, 1)), "an ID before the cutoff may be on disk");
+        assert!(recent.insert(&message_at(101, 1)));
+        assert!(!recent.insert(&message_at(101, 1)));
+        assert!(recent.insert(&message_at(101, 2)));
     }
 
     #[test]
     fn seen_id_is_never_new_again() {
-        let mut newest = RecentIds::after(0);
-        let all = 3 * HALF as u64;
-        for n in 1..=all {
-            assert!(newest.is_new(&of(n, 1)));
-            assert!(newest.young.hashes.len() <= HALF && newest.old.hashes.len() <= HALF);
+        let mut recent = RecentIds::new(0);
+        let count = 3 * GENERATION_IDS as u64;
+        for n in 1..=count {
+            assert!(recent.insert(&message_at(n, 1)));
+            assert!(
+                recent.young.hashes.len() <= GENERATION_IDS
+                    && recent.old.hashes.len() <= GENERATION_IDS
+            );
         }
-        for n in 1..=all {
-            assert!(!newest.is_new(&of(n, 1)), "message {n}");
+        for n in 1..=count {
+            assert!(!recent.insert(&message_at(n, 1)), "message {n}");
         }
-        assert!(newest.is_new(&of(all + 1, 1)));
+        assert!(recent.insert(&message_at(count + 1, 1)));
     }
+
     #[test]
     fn colliding_id_is_not_new_after_eviction() {
-        let mut newest = RecentIds::after(0);
-        let hidden = of(900, 1);
-        let others = 2..2 + HALF as u64;
+        let mut recent = RecentIds::new(0);
+        let colliding = message_at(900, 1);
+        let other_times = 2..2 + GENERATION_IDS as u64;
         // Some older message has the same hash.
-        newest.old.hashes.insert(newest.hasher.hash_one(hidden));
-        assert!(!newest.is_new(&hidden), "looked for, and written");
-        for ms in others {
-            newest.is_new(&of(ms.min(800), ms.into()));
+        recent.old.hashes.insert(recent.hasher.hash_one(colliding));
+        assert!(!recent.insert(&colliding), "an ID with a known hash needs a lookup");
+
+        // Fill a generation with IDs that are all older than the colliding one.
+        for ms in other_times {
+            recent.insert(&message_at(ms.min(800), ms.into()));
         }
-        assert!(newest.old.hashes.len() == HALF, "the half with that hash is forgotten");
-        assert!(!newest.is_new(&hidden));
+        assert!(
+            recent.old.hashes.len() == GENERATION_IDS,
+            "the generation with that hash is forgotten"
+        );
+        assert!(!recent.insert(&colliding));
     }
 }

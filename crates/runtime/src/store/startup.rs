@@ -1,5 +1,12 @@
-//! Opens the database for a run, repairing it first if it is damaged. Also opens a healthy database
-//! while no server runs.
+//! Opens the database, either for a server that is starting or for a command such as a backup.
+//!
+//! [`open_for_run`] is for a server. A *run* is the time from a server's start to its exit. The
+//! function cleans up after an interrupted purge, and repairs the database if it is damaged. Damage
+//! is either found while opening, or was recorded earlier in a *damage note*, a file beside the
+//! database. A repair copies what can be verified to a new database (`repair/rebuild.rs`).
+//!
+//! [`open_to_read`] is for commands that work on a stopped server's data. It never repairs, and
+//! tells the operator to start the server instead.
 
 use std::path::Path;
 
@@ -9,48 +16,51 @@ use chatty_core::store::{LoadedState, Store as _, StoreError};
 use super::repair::rebuild::{RepairSummary, needs_repair, note_damage, repair};
 use super::{FjallStore, guarded, purge};
 
-/// An open database, and what a run must know of it.
+/// An open database, and what a starting server needs to know from it.
 pub struct OpenedStore {
     /// The database.
     pub store: FjallStore,
-    /// The newest run before this one that wrote events, and how many.
+    /// This server's latest earlier run that wrote events, and the number of those events.
     pub prev: Option<(Origin, u64)>,
     /// The state that was loaded from the database.
     pub loaded: LoadedState,
 }
 
-/// Opens the database in `folder` and records the start of a run. For `stagger`, see
-/// [`FjallStore::open_staggered`].
+/// Opens or creates the database in `folder`, repairs it if necessary, and records the start of a
+/// run. `stagger` is the server's index in the cluster: see [`FjallStore::open_staggered`].
 ///
 /// # Errors
 /// The disk failed, or the database must not be used. The run must not start.
 pub fn open_for_run(folder: &Path, run: Origin, stagger: usize) -> Result<OpenedStore, StoreError> {
-    recover_from_purge(folder)?;
+    clean_up_after_purge(folder)?;
     if let Some(reason) = needs_repair(folder) {
         repair_and_log(folder, &reason, stagger)?;
     }
 
-    match open(folder, run, stagger) {
+    match open_and_load(folder, run, stagger) {
         Err(StoreError::Corrupt(reason)) => {
+            // Write the note first, so that the next start repeats an interrupted repair.
             note_damage(folder, &reason).map_err(|error| {
                 StoreError::Unusable(format!(
                     "damaged ({reason}), and the damage cannot be recorded: {error}"
                 ))
             })?;
             repair_and_log(folder, &reason, stagger)?;
-            open(folder, run, stagger)
+            open_and_load(folder, run, stagger)
         }
         opened => opened,
     }
 }
 
-fn recover_from_purge(folder: &Path) -> Result<(), StoreError> {
-    purge::recover(folder).map_err(|error| {
+fn clean_up_after_purge(folder: &Path) -> Result<(), StoreError> {
+    purge::clean_up_interrupted(folder).map_err(|error| {
         StoreError::Io(format!("cleaning up after an interrupted purge failed: {error}"))
     })
 }
 
-fn open(folder: &Path, run: Origin, stagger: usize) -> Result<OpenedStore, StoreError> {
+/// Opens the database, records the start of the run, and loads the server's state.
+fn open_and_load(folder: &Path, run: Origin, stagger: usize) -> Result<OpenedStore, StoreError> {
+    // Damaged files can make the database panic. `guarded` turns that into `StoreError::Corrupt`.
     guarded("opening it", || {
         let mut store = FjallStore::open_staggered(folder, stagger)?;
         let prev = store.begin_run(run)?;
@@ -65,10 +75,15 @@ fn open(folder: &Path, run: Origin, stagger: usize) -> Result<OpenedStore, Store
 /// There is none, or it must be repaired first.
 pub fn check_readable(folder: &Path) -> Result<(), StoreError> {
     // Check this first, because there is no database in the middle of a repair.
-    match needs_repair(folder) {
-        Some(reason) => Err(needs_repair_error(&reason)),
-        None if folder.exists() || purge::old_path(folder).exists() => Ok(()),
-        None => Err(StoreError::Unusable("there is no data: no server has run here yet".into())),
+    if let Some(reason) = needs_repair(folder) {
+        return Err(needs_repair_error(&reason));
+    }
+
+    // An interrupted purge may have left the database at its `old_path`.
+    if folder.exists() || purge::old_path(folder).exists() {
+        Ok(())
+    } else {
+        Err(StoreError::Unusable("there is no data: no server has run here yet".into()))
     }
 }
 
@@ -84,7 +99,7 @@ fn needs_repair_error(reason: &str) -> StoreError {
 /// As for [`check_readable`], or it is damaged or unreadable.
 pub fn open_to_read(folder: &Path) -> Result<FjallStore, StoreError> {
     check_readable(folder)?;
-    recover_from_purge(folder)?;
+    clean_up_after_purge(folder)?;
     guarded("opening it", || FjallStore::open(folder)).map_err(|error| match error {
         StoreError::Corrupt(reason) => needs_repair_error(&reason),
         error => error,
@@ -97,10 +112,10 @@ fn repair_and_log(folder: &Path, reason: &str, stagger: usize) -> Result<(), Sto
         folder.display()
     );
 
-    let RepairSummary { kept: retained, opened, quarantined } = repair(folder, stagger)?;
-    let how = if opened { "" } else { " (it could not be opened)" };
+    let RepairSummary { kept, opened, quarantined } = repair(folder, stagger)?;
+    let remark = if opened { "" } else { " (it could not be opened)" };
     tracing::warn!(
-        "repaired: {retained} events were verified and kept{how}; the damaged database is in {}, and events that \
+        "repaired: {kept} events were verified and kept{remark}; the damaged database is in {}, and events that \
          exist only there will be recovered after syncing with the other servers",
         quarantined.display()
     );

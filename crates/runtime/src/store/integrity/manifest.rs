@@ -1,41 +1,45 @@
-//! Detects corrupt version files in the database's keyspaces.
+//! Detects corrupt manifests before fjall, the database engine, opens them.
 //!
-//! Each keyspace has a version file that lists its tables, and a file `current` with the newest
-//! version's number and checksum. The database writes that checksum but never verifies it. It
-//! allocates memory for as many parts as the file declares, and some other corruption aborts the
-//! process, on every start. So the checksum is verified here.
+//! Each keyspace (one of the database's sorted maps) has a folder. Its *manifest*, which fjall
+//! calls a version file, lists the files that hold the keyspace's rows. Manifests are numbered
+//! `v0`, `v1` and so on. The file `current` has the number and checksum of the newest one.
 //!
-//! A database in another format is not corrupt, and cannot be checked here. One flipped bit can
-//! look like another format, so two files must agree on it.
+//! fjall writes that checksum but never verifies it. It allocates memory for as many entries as a
+//! manifest declares, and some other corruption aborts the process, on every start. So the checksum
+//! is verified here.
+//!
+//! A database in another of fjall's file formats is not corrupt, and cannot be checked here. One
+//! flipped bit can look like another format, so both the marker file `version` and the manifests
+//! must show one.
 //!
 //! ```text
-//!   version: "FJL", format u8
-//!   v…: format u8, …
-//!   current: number u64 LE, checksum u128 LE, its kind u8 (0: XXH3)
+//!   version                "FJL", format u8
+//!   keyspaces/…/v<number>  format u8, …
+//!   keyspaces/…/current    number u64 LE, checksum u128 LE, kind of checksum u8 (0: XXH3)
 //! ```
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use chatty_core::store::StoreError;
 use xxhash_rust::xxh3::xxh3_128;
 
-/// The format of the database's files that this version reads.
+/// The format of fjall's files that this program reads.
 const FORMAT: u8 = 3;
-/// The file that holds the format number, after [`MAGIC`].
+/// The file in the database's folder that holds the format number, after [`MAGIC`].
 const MARKER: &str = "version";
 const MAGIC: &[u8] = b"FJL";
-/// The file in a keyspace's folder that names its newest version.
+/// The file in a keyspace's folder that names its newest manifest.
 const CURRENT: &str = "current";
-/// The folder of the keyspaces.
+/// The folder that contains a folder for each keyspace.
 pub(crate) const KEYSPACES: &str = "keyspaces";
 /// The kind of checksum that can be verified here.
 const XXH3: u8 = 0;
 
-/// Checks the latest version file of each keyspace in the database's folder.
+/// Checks the newest manifest of each keyspace in the database's folder.
 ///
 /// # Errors
-/// One fails its checksum, or another version of the database wrote it.
+/// A manifest does not match its checksum, or the database has another of fjall's formats.
 pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
     if let Some(format) = other_format(folder) {
         return Err(StoreError::Unusable(format!(
@@ -44,11 +48,10 @@ pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
         )));
     }
 
-    // The database itself reports files that cannot be listed or read.
+    // Files that cannot be listed or read are skipped, because fjall itself reports them.
     for keyspace in fs::read_dir(folder.join(KEYSPACES)).into_iter().flatten().flatten() {
-        let Some((number, checksum)) = current(&keyspace.path()) else { continue };
-        let path = keyspace.path().join(format!("v{number}"));
-        if fs::read(&path).is_ok_and(|version| xxh3_128(&version) != checksum) {
+        let Some(Manifest { path, checksum }) = newest_manifest(&keyspace.path()) else { continue };
+        if fs::read(&path).is_ok_and(|contents| xxh3_128(&contents) != checksum) {
             let reason = format!("{} does not match its checksum", path.display());
             return Err(StoreError::Corrupt(reason));
         }
@@ -56,29 +59,43 @@ pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Returns the format of the database's files if all of them indicate a different one.
+/// Returns the format in the marker file, if neither that file nor any manifest has [`FORMAT`].
 fn other_format(folder: &Path) -> Option<u8> {
     let marker = fs::read(folder.join(MARKER)).ok()?;
-    let [format] = marker.strip_prefix(MAGIC)? else { return None };
+    let [marker_format] = marker.strip_prefix(MAGIC)? else { return None };
     let keyspaces = fs::read_dir(folder.join(KEYSPACES)).ok()?.flatten();
-    let formats: Vec<u8> = keyspaces.filter_map(|entry| keyspace_format(&entry.path())).collect();
+    let formats: Vec<u8> = keyspaces.filter_map(|entry| manifest_format(&entry.path())).collect();
 
-    // If there are none, a power cut interrupted the creation of the database.
-    let is_other = !formats.is_empty() && !formats.contains(&FORMAT);
-    (*format != FORMAT && is_other).then_some(*format)
+    // If there are no manifests, a power cut interrupted the creation of the database.
+    let manifests_have_other_format = !formats.is_empty() && !formats.contains(&FORMAT);
+    (*marker_format != FORMAT && manifests_have_other_format).then_some(*marker_format)
 }
 
-/// The format of a keyspace's newest version file, which is that file's first byte.
-fn keyspace_format(keyspace: &Path) -> Option<u8> {
-    let (number, _) = current(keyspace)?;
-    let version = fs::read(keyspace.join(format!("v{number}"))).ok()?;
-    version.first().copied()
+/// The format of a keyspace's newest manifest, which is that file's first byte.
+fn manifest_format(keyspace: &Path) -> Option<u8> {
+    let manifest = newest_manifest(keyspace)?;
+    let contents = fs::read(manifest.path).ok()?;
+    contents.first().copied()
 }
 
-/// The number of a keyspace's newest version, and its checksum.
-fn current(keyspace: &Path) -> Option<(u64, u128)> {
+/// A manifest, as the file [`CURRENT`] describes it.
+struct Manifest {
+    path: PathBuf,
+    /// The hash that the manifest's contents should have.
+    checksum: u128,
+}
+
+/// Reads the file [`CURRENT`] in a keyspace's folder. Returns `None` if it is unreadable or
+/// malformed, or has another kind of checksum.
+fn newest_manifest(keyspace: &Path) -> Option<Manifest> {
     let bytes = fs::read(keyspace.join(CURRENT)).ok()?;
     let (number, rest) = bytes.split_first_chunk()?;
-    let (checksum, kind) = rest.split_first_chunk()?;
-    (*kind == [XXH3]).then_some((u64::from_le_bytes(*number), u128::from_le_bytes(*checksum)))
+    let (checksum, checksum_kind) = rest.split_first_chunk()?;
+    if *checksum_kind != [XXH3] {
+        return None;
+    }
+
+    let number = u64::from_le_bytes(*number);
+    let path = keyspace.join(format!("v{number}"));
+    Some(Manifest { path, checksum: u128::from_le_bytes(*checksum) })
 }

@@ -1,12 +1,17 @@
-//! Detects database files that declare more entries than they hold.
+//! Detects database files whose table of contents declares more entries than can fit in the file.
 //!
-//! Every file except the journals ends with a table of contents. The database allocates memory for
-//! the declared number of entries before validating anything, so one flipped bit aborts the process
-//! ("memory allocation of 135226378560 bytes failed") on every start. The counts are therefore
-//! checked first. The database validates everything else itself.
+//! fjall, the database engine, divides its data files into sections, and lists them in a table of
+//! contents (TOC). It allocates memory for the declared number of entries before validating
+//! anything. So one flipped bit aborts the process ("memory allocation of 135226378560 bytes
+//! failed") on every start. The counts are therefore checked first. fjall validates everything else
+//! itself.
+//!
+//! Such a file ends with its TOC and a trailer. LE means little-endian.
 //!
 //! ```text
-//!   … │ "TOC!" count u32 LE, entries │ "SFA!" version u8, kind u8, checksum 16, TOC's place u64 LE, length u64
+//!   TOC      "TOC!", entry count u32 LE, entries
+//!   trailer  "SFA!", version u8, kind of checksum u8, checksum u128,
+//!            offset of the TOC u64 LE, length of the TOC u64
 //! ```
 
 use std::fs::{self, File};
@@ -17,27 +22,27 @@ use chatty_core::store::StoreError;
 
 const TRAILER_BYTES: usize = 38;
 const TRAILER_MAGIC: &[u8] = b"SFA!";
-/// Where the trailer stores the offset of the table of contents.
-const TOC_OFFSET: std::ops::Range<usize> = 22..30;
-const MAGIC: &[u8] = b"TOC!";
-/// The minimum size of an entry: its offset, its length and the length of its name.
+/// The bytes of the trailer that hold the offset of the TOC.
+const TOC_OFFSET_FIELD: std::ops::Range<usize> = 22..30;
+const TOC_MAGIC: &[u8] = b"TOC!";
+/// A lower bound on the size of an entry: its section's offset and length, of 8 bytes each.
 const ENTRY_BYTES_MIN: u64 = 16;
 
-/// Checks every file in the database's folder.
+/// Checks every file in the database's folder and its subfolders.
 ///
 /// # Errors
 /// A file declares more entries than it can hold.
 pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
-    // The database itself reports files that cannot be listed or read.
+    // Files that cannot be listed or read are skipped, because fjall itself reports them.
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         let path = entry.path();
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             check(&path)?;
-        } else if let Ok(Some((announced, held))) = announced(&path)
-            && announced > held
+        } else if let Ok(Some(EntryCounts { declared, possible })) = entry_counts(&path)
+            && declared > possible
         {
             let reason = format!(
-                "{} is too short for the {announced} sections that it declares",
+                "{} is too short for the {declared} sections that it declares",
                 path.display()
             );
             return Err(StoreError::Corrupt(reason));
@@ -46,25 +51,41 @@ pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// How many entries a file's table of contents announces, and how many it has room for.
-fn announced(path: &Path) -> io::Result<Option<(u64, u64)>> {
+/// The size of a file's TOC, in entries.
+struct EntryCounts {
+    /// The count at the start of the TOC.
+    declared: u64,
+    /// The most entries that fit between the start of the TOC and the end of the file.
+    possible: u64,
+}
+
+/// Reads the size of a file's TOC. Returns `None` if the file has no TOC, as is true of a journal.
+fn entry_counts(path: &Path) -> io::Result<Option<EntryCounts>> {
     let mut file = File::open(path)?;
     let length = file.metadata()?.len();
-    let Some(trailer_at) = length.checked_sub(TRAILER_BYTES as u64) else { return Ok(None) };
-    let mut trailer = [0; TRAILER_BYTES];
-    file.seek(SeekFrom::Start(trailer_at))?;
-    file.read_exact(&mut trailer)?;
-    let offset = trailer.get(TOC_OFFSET).and_then(|bytes| bytes.first_chunk());
-    let Some(offset) = offset.filter(|_| trailer.starts_with(TRAILER_MAGIC)) else {
-        return Ok(None);
-    };
 
-    let offset = u64::from_le_bytes(*offset);
-    let mut head = [0; 8];
-    file.seek(SeekFrom::Start(offset.min(length)))?;
-    file.read_exact(&mut head)?;
-    let count = head.last_chunk().filter(|_| head.starts_with(MAGIC));
-    let Some(count) = count.map(|bytes| u32::from_le_bytes(*bytes)) else { return Ok(None) };
-    let room = length.saturating_sub(offset) / ENTRY_BYTES_MIN;
-    Ok(Some((count.into(), room)))
+    let Some(trailer_offset) = length.checked_sub(TRAILER_BYTES as u64) else { return Ok(None) };
+    let mut trailer = [0; TRAILER_BYTES];
+    file.seek(SeekFrom::Start(trailer_offset))?;
+    file.read_exact(&mut trailer)?;
+    if !trailer.starts_with(TRAILER_MAGIC) {
+        return Ok(None);
+    }
+
+    let offset_bytes = trailer.get(TOC_OFFSET_FIELD).and_then(|bytes| bytes.first_chunk());
+    let Some(offset_bytes) = offset_bytes else { return Ok(None) };
+    let toc_offset = u64::from_le_bytes(*offset_bytes);
+
+    // The TOC begins with four bytes of magic and four bytes of count.
+    let mut header = [0; 8];
+    file.seek(SeekFrom::Start(toc_offset.min(length)))?;
+    file.read_exact(&mut header)?;
+    if !header.starts_with(TOC_MAGIC) {
+        return Ok(None);
+    }
+
+    let Some(count_bytes) = header.last_chunk() else { return Ok(None) };
+    let declared = u64::from(u32::from_le_bytes(*count_bytes));
+    let possible = length.saturating_sub(toc_offset) / ENTRY_BYTES_MIN;
+    Ok(Some(EntryCounts { declared, possible }))
 }

@@ -1,7 +1,11 @@
-//! Quarantined databases: damaged ones that were moved to a folder beside the one in use.
+//! Manages *quarantined* databases: damaged ones that a repair has moved aside.
 //!
-//! The next repair or purge deletes a quarantined database once all its events have been recovered.
-//! Until then it may be the only copy, and is kept.
+//! The database `db` is moved to `db.damaged`, or if earlier ones still exist, to `db.damaged-2`,
+//! `db.damaged-3` and so on. A quarantined database may hold the only copy of some events, so it is
+//! kept until it is *recovered*: the database in use has all that could be salvaged from it. A
+//! marker file records that, and the next repair or purge deletes the quarantined database.
+//!
+//! In this module, `folder` is always the folder of the database in use.
 
 use std::fs::{self, File};
 use std::io;
@@ -12,11 +16,19 @@ use crate::system::files;
 
 /// The extension of the first quarantined database. Later ones add `-2`, `-3` and so on.
 const EXTENSION: &str = "damaged";
-/// The marker file in a database whose events have all been recovered.
+/// The name of the marker file inside a recovered database.
 const RECOVERED_MARKER: &str = "settled";
 
-/// Lists the quarantined databases of `folder` with their numbers, oldest first.
-fn all(folder: &Path) -> Vec<(u32, PathBuf)> {
+/// A quarantined database. These sort from oldest to newest.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Quarantined {
+    /// 1 for `db.damaged`, 2 for `db.damaged-2`, and so on.
+    number: u32,
+    path: PathBuf,
+}
+
+/// Lists the quarantined databases beside `folder`, oldest first.
+fn list(folder: &Path) -> Vec<Quarantined> {
     let first = folder.with_extension(EXTENSION);
     let first_name = first.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let Some(Ok(entries)) = first.parent().map(fs::read_dir) else { return Vec::new() };
@@ -24,7 +36,7 @@ fn all(folder: &Path) -> Vec<(u32, PathBuf)> {
     let mut found = Vec::new();
     for entry in entries.flatten() {
         if let Some(number) = number_of(&entry, first_name) {
-            found.push((number, entry.path()));
+            found.push(Quarantined { number, path: entry.path() });
         }
     }
     found.sort_unstable();
@@ -32,6 +44,7 @@ fn all(folder: &Path) -> Vec<(u32, PathBuf)> {
 }
 
 /// Returns the number of a quarantined database, or `None` if the entry is something else.
+/// `first_name` is the name of number 1, such as `db.damaged`.
 fn number_of(entry: &fs::DirEntry, first_name: &str) -> Option<u32> {
     let name = entry.file_name();
     let suffix = name.to_str()?.strip_prefix(first_name)?;
@@ -41,22 +54,26 @@ fn number_of(entry: &fs::DirEntry, first_name: &str) -> Option<u32> {
     suffix.strip_prefix('-')?.parse().ok()
 }
 
-/// Lists the quarantined databases that may hold events that no server has.
+/// Lists the quarantined databases that are not recovered yet. They may hold events that no server
+/// has.
 pub fn unrecovered(folder: &Path) -> Vec<PathBuf> {
-    let all = all(folder).into_iter().map(|(_, path)| path);
-    all.filter(|path| !path.join(RECOVERED_MARKER).exists()).collect()
+    let paths = list(folder).into_iter().map(|database| database.path);
+    paths.filter(|path| !path.join(RECOVERED_MARKER).exists()).collect()
 }
 
-/// Lists the fully recovered databases, each with the time of its recovery.
+/// Lists the recovered databases, each with the time of its recovery.
 pub(crate) fn recovered(folder: &Path) -> Vec<(PathBuf, SystemTime)> {
-    let with_time = |(_, path): (u32, PathBuf)| {
-        let marker = fs::metadata(path.join(RECOVERED_MARKER)).ok()?;
-        Some((path, marker.modified().unwrap_or(SystemTime::UNIX_EPOCH)))
-    };
-    all(folder).into_iter().filter_map(with_time).collect()
+    let mut found = Vec::new();
+    for Quarantined { path, .. } in list(folder) {
+        if let Ok(marker) = fs::metadata(path.join(RECOVERED_MARKER)) {
+            let recovered_at = marker.modified().unwrap_or(SystemTime::UNIX_EPOCH);
+            found.push((path, recovered_at));
+        }
+    }
+    found
 }
 
-/// Marks a quarantined database as fully recovered.
+/// Durably marks the quarantined database at `path` as recovered, which allows it to be deleted.
 ///
 /// # Errors
 /// The marker cannot be written.
@@ -66,21 +83,26 @@ pub fn mark_recovered(path: &Path) -> io::Result<()> {
     files::sync_parent(&marker)
 }
 
-/// Quarantines a database, deletes the fully recovered ones, and returns its new path. If it is
-/// already gone, an interrupted repair moved it.
+/// Quarantines the database in `folder`, and returns its new path. Also deletes the recovered
+/// databases.
 pub(crate) fn quarantine(folder: &Path) -> io::Result<PathBuf> {
-    let last = all(folder).pop();
+    let newest = list(folder).pop();
     if !folder.exists() {
-        return Ok(last.map_or_else(|| folder.with_extension(EXTENSION), |(_, path)| path));
+        // An interrupted repair has already moved the database, so it is the newest one.
+        return Ok(match newest {
+            Some(database) => database.path,
+            None => folder.with_extension(EXTENSION),
+        });
     }
 
     for (path, _) in recovered(folder) {
         files::remove_folder(&path)?;
     }
 
-    let path = match all(folder).last() {
+    // List them again, because the newest one may have just been deleted.
+    let path = match list(folder).last() {
         None => folder.with_extension(EXTENSION),
-        Some((number, _)) => folder.with_extension(format!("{EXTENSION}-{}", number + 1)),
+        Some(last) => folder.with_extension(format!("{EXTENSION}-{}", last.number + 1)),
     };
     fs::rename(folder, &path)?;
     files::sync_parent(folder)?;
