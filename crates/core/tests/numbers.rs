@@ -26,7 +26,7 @@ const STORED_PER_ROOM: Numbers = &[
     ("state/rules.rs JOIN_POLICY", 1),
     ("state/rules.rs LISTING", 2),
     ("state/rules.rs WRITERS", 3),
-    ("state/rules.rs NAME", 4),
+    ("state/rules.rs NAME_TAG", 4),
     ("state/rules.rs DELETED", 5),
     ("state/rules.rs FOUNDER", 6),
 ];
