@@ -1,8 +1,19 @@
-//! `chatty-server recover`: goes on after the loss of a majority, or under new keys.
+//! `chatty-server recover`: gets a cluster working again after servers were lost or stolen.
 //!
-//! With `--lost`, the running server changes the roster itself. With `--new-keys` or `--from`, the server is stopped and
-//! *refounded*: it gets a new disk ID, certificate and roster, and keeps its data. `restore.rs` reads the backup for
-//! `--from`, and then calls [`replace_keys`].
+//! - With `--lost`, a majority is lost. [`without_lost`] asks a surviving server, which keeps
+//!   running, to drop the lost ones from the roster.
+//! - With `--new-keys`, a server was stolen. [`from_folder`] makes this server a cluster of one
+//!   with new *keys*: a new certificate authority, and a new key that signs login tokens.
+//! - With `--from`, the data comes from a backup, which `restore.rs` reads. The keys are those in
+//!   the backup, unless `--new-keys` is given too.
+//!
+//! The last two cases use [`replace_keys`]. It stops the server and *refounds* it: the server keeps
+//! its data, but gets a new disk ID (which identifies it in the roster), certificate and roster. It
+//! also updates two files in the data folder. The [`Lineage`] lists the recoveries that the data
+//! has been through, and [`FormerServers`] lists the servers that were left behind.
+//!
+//! A *site* is a remote location, such as a ship, whose server may be out of reach for a long time.
+//! `--from` with `--site` restores only such a server, which stays in its old cluster.
 
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
@@ -38,6 +49,7 @@ use super::refound::{Refounding, Resumption};
 use super::theft;
 use super::{Address, Outcome, confirm, prompt, public_name, server_name, service};
 
+/// What the operator is asked to confirm before `--new-keys` takes effect.
 pub(super) const NEW_KEYS_EFFECT: &str = "\
 New keys make this server a cluster of one, with a new URL. Messages, rooms, accounts and passwords are kept.
 Everyone has to log in again. Guest accounts, invitations, other links and address bans end.
@@ -46,6 +58,7 @@ If the owner has no password, get a new owner link with `chatty-server owner`.";
 /// The arguments of `recover`.
 #[derive(Debug, Args)]
 #[group(skip)]
+// `refounds` stands for "`--new-keys` or `--from`" in the rules below.
 #[command(group(clap::ArgGroup::new("refounds").args(["new_keys", "from"]).multiple(true)))]
 pub(crate) struct Recover {
     /// The servers that are permanently lost, as in s2,s3 [default: ask].
@@ -83,15 +96,16 @@ pub(crate) struct Recover {
     pub(super) options: Vec<String>,
 }
 
-/// Has this running server go on with the servers that it is linked to, in a new era of the roster without the lost ones.
+/// Runs `recover --lost`: asks the running server of `config` to start a new roster without the
+/// lost servers. If the arguments don't name those, the operator is asked.
 pub(crate) fn without_lost(config: &Config, recover: &Recover) -> Outcome {
-    let names = match &recover.lost {
-        Some(names) => names.clone(),
+    let list = match &recover.lost {
+        Some(list) => list.clone(),
         None if io::stdin().is_terminal() => prompt(&lost_servers_question(config))?,
         None => return Err("name the servers that are permanently lost, as in --lost s2,s3".into()),
     };
 
-    let names = names.split([',', ' ']).filter(|name| !name.is_empty());
+    let names = list.split([',', ' ']).filter(|name| !name.is_empty());
     let lost = names.map(server_name).collect::<Result<Vec<ServerName>, _>>()?;
     let summary = control::roster(config, RosterCommand::Recover { lost }, |line| print_err(line))?;
     Ok(print_out(summary)?)
@@ -108,31 +122,38 @@ fn lost_servers_question(config: &Config) -> String {
     )
 }
 
-/// Gives the only server among `configs` new keys.
+/// Runs `recover --new-keys` without a backup, on the data in the server's own folder. `configs`
+/// are the configuration files that were found on this machine. There must be exactly one.
 pub(crate) fn from_folder(configs: &[PathBuf], recover: &Recover) -> Outcome {
     let config = match configs {
         [] => return Err(NO_SERVER.into()),
         [file] => config::load(&std::path::absolute(file)?)?,
         _ => return Err("this machine has several servers; choose one with --config".into()),
     };
-    let owner = data_dir::owner(&config.data)?;
-    let Some((cluster, _)) = owner.filter(|_| data_dir::database(&config.data).exists()) else {
+
+    let cluster_and_disk = data_dir::owner(&config.data)?;
+    let Some((cluster, _)) = cluster_and_disk.filter(|_| data_dir::database(&config.data).exists())
+    else {
         let data = config.data.display();
         return Err(format!("{data} holds no data; name a backup with --from").into());
     };
 
     confirm(NEW_KEYS_EFFECT)?;
 
-    // The server is kept stopped for as long as `pause` lives.
-    let pause = Home::of(&config.file)?.as_ref().map(service::halt).transpose()?;
-    replace_keys(&config, cluster, recover, None, || Ok(()))?;
+    // The server is kept stopped for as long as `pause` lives. There is no `home` if something
+    // other than these commands starts the server.
+    let home = Home::of(&config.file)?;
+    let pause = home.as_ref().map(service::halt).transpose()?;
+    let restore_nothing = || Ok(());
+    replace_keys(&config, cluster, recover, None, restore_nothing)?;
     drop(pause);
 
     warn_of_outdated_folder(&config);
     start(&config.file, recover)
 }
 
-/// Warns if the server is part of a cluster's folder, whose file for clients still has the old URL.
+/// Warns if the server is inside a folder that holds a whole cluster, as `up` and `init` create.
+/// That folder's configuration for clients still has the old URL.
 fn warn_of_outdated_folder(config: &Config) {
     // In such a folder, the configuration is at DIR/servers/s1/server.toml.
     if let Some(dir) = config.file.ancestors().nth(3)
@@ -146,18 +167,30 @@ fn warn_of_outdated_folder(config: &Config) {
     }
 }
 
-/// Stops the server, lets `fill` add data, and gives the server the keys of the backup, or new ones.
+/// Where a backup comes from.
+#[derive(Clone, Copy)]
+struct BackupSource<'a> {
+    /// The cluster's roster, addresses and sites when the backup was taken.
+    view: &'a ClusterView,
+    /// The disk ID of the server that took the backup.
+    disk: ServerId,
+}
+
+/// Stops the server and refounds it, with the keys in `backup` or with new ones.
 ///
-/// The cluster keeps its ID, so that its other servers can join again with their messages.
+/// `restore_data` writes the backup's data, if there is any. It runs while the data folder is
+/// locked. The cluster keeps its ID, so that its other servers can join again with their messages.
 pub(super) fn replace_keys(
     config: &Config,
     cluster: ClusterId,
     recover: &Recover,
     backup: Option<&Summary>,
-    fill: impl FnOnce() -> Outcome,
+    restore_data: impl FnOnce() -> Outcome,
 ) -> Outcome {
     let address = new_address(config, recover)?;
+    // The setup is what a backup has besides the data: settings, roster, lineage and perhaps keys.
     let setup = backup.and_then(|backup| backup.setup.as_ref());
+
     let mut lineage = match backup {
         Some(_) => setup.map(|setup| setup.lineage.clone()).unwrap_or_default(),
         None => Lineage::read(&config.data)?,
@@ -165,43 +198,53 @@ pub(super) fn replace_keys(
     if recover.new_keys && !recover.keep_secret {
         theft::retire_secrets(&mut lineage)?;
     }
-    let roster = roster_file::read(&config.data).ok().flatten();
-    let public_name = recover.public.clone().or_else(|| roster?.view.roster.public_name.clone());
+
+    let stored = roster_file::read(&config.data).ok().flatten();
+    let public_name = recover.public.clone().or_else(|| stored?.view.roster.public_name.clone());
 
     stop_server(config)?;
     warn_of_other_port(config, &address);
 
     // With new keys, neither the keys nor the roster of the backup are carried over.
-    let restored = if recover.new_keys { None } else { setup };
-    let keys = restored.and_then(|setup| setup.keys.as_ref());
-    let old_view = restored.and_then(|setup| setup.view.as_ref());
-    let old_view_and_disk = old_view.zip(backup.map(|backup| backup.source.server));
+    let reused_setup = if recover.new_keys { None } else { setup };
+    let reused_keys = reused_setup.and_then(|setup| setup.keys.as_ref());
+    let reused_view = reused_setup.and_then(|setup| setup.view.as_ref());
+    let source = reused_view
+        .zip(backup)
+        .map(|(view, backup)| BackupSource { view, disk: backup.source.server });
 
-    // Only a restored site needs the secret, from which its new disk ID is derived.
+    // A restored site derives its new disk ID from a secret. With that secret, it later proves to
+    // the main site that the ID is its own.
     let secret = Secret::new(random::hex_key()?);
-    let proof = recover.site.then_some(secret);
-    let (authority, token_key) = authority_and_token_key(cluster, keys)?;
+    let site_secret = recover.site.then_some(secret);
+    let site_resumption = source.zip(site_secret.as_ref()).map(|(source, secret)| Resumption {
+        view: source.view.clone(),
+        lost_disk: source.disk,
+        new_disk: enrolment::disk_of(secret),
+    });
+
+    let (authority, token_key) = authority_and_token_key(cluster, reused_keys)?;
     let refounding = Refounding {
         name: config.name.clone(),
         address: address.to_string(),
         public_name,
         authority,
         token_key,
-        replaces: old_view.map(|view| view.roster.clone()),
-        resumes: old_view_and_disk.zip(proof.as_ref()).map(|((view, lost_disk), proof)| {
-            Resumption { view: view.clone(), lost_disk, new_disk: enrolment::disk_of(proof) }
-        }),
+        replaces: reused_view.map(|view| view.roster.clone()),
+        resumes: site_resumption,
     };
 
     refounding.write(&config.file, &config.data, || {
-        fill()?;
+        restore_data()?;
+
+        // A restored site stays in its cluster, which has not been through a recovery.
         if !recover.site {
-            lineage.add(this_recovery(recover, backup)?);
+            lineage.add(new_recovery_record(recover, backup)?);
         }
         lineage.write(&config.data)?;
 
-        let mut former = match old_view_and_disk {
-            Some((view, disk)) => former_servers(view, disk, proof),
+        let mut former = match source {
+            Some(source) => former_servers(source.view, source.disk, site_secret),
             None => FormerServers::default(),
         };
         if recover.new_keys {
@@ -210,8 +253,9 @@ pub(super) fn replace_keys(
         }
         former.write(&config.data)?;
 
-        match keys {
+        match reused_keys {
             Some(keys) => write_web_keys(&config.data, keys),
+            // The note makes the server invalidate all earlier credentials when it starts.
             None => Ok(new_keys::note(&config.data)?),
         }
     })
@@ -250,7 +294,8 @@ fn warn_of_other_port(config: &Config, address: &Address) {
     }
 }
 
-/// The authority and the text of `token.key`: from the backup's keys if there are any, and otherwise new ones.
+/// Returns the certificate authority and the text of `token.key`. They come from the backup's
+/// `keys`, or are generated if that is `None`.
 fn authority_and_token_key(
     cluster: ClusterId,
     keys: Option<&Keys>,
@@ -268,20 +313,23 @@ fn authority_and_token_key(
     }
 }
 
-/// The record of this recovery, for the cluster's lineage.
-fn this_recovery(recover: &Recover, backup: Option<&Summary>) -> Outcome<Recovery> {
+/// Creates the lineage's record of this recovery, with a random ID.
+fn new_recovery_record(recover: &Recover, backup: Option<&Summary>) -> Outcome<Recovery> {
     let at_ms = unix_ms(SystemTime::now());
     Ok(Recovery {
         id: u32::from_be_bytes(random::bytes()?),
         at_ms,
+        // The time of the data that the cluster continues from.
         from_ms: backup.map_or(at_ms, |backup| backup.taken_ms),
         has_new_keys: recover.new_keys,
     })
 }
 
-/// Records that the other `servers`, and those that an earlier recovery left behind, still have the old keys.
+/// Records in `former` which servers still have the old keys: all `servers` except this one, and
+/// those that an earlier recovery left behind.
 fn note_servers_with_old_keys(former: &mut FormerServers, config: &Config, servers: &[ServerAddr]) {
-    // If this repeats an interrupted command, the roster no longer has the other servers.
+    // If this repeats an interrupted command, the roster no longer has the other servers. Only the
+    // file that the first attempt wrote still names them.
     let earlier = FormerServers::read(&config.data);
     former.with_old_keys = earlier.with_old_keys;
     for (name, (_site, address)) in earlier.at_sites {
@@ -293,7 +341,8 @@ fn note_servers_with_old_keys(former: &mut FormerServers, config: &Config, serve
     }
 }
 
-/// Writes the backup's web keys to the data folder. The file names come from the backup, so only known ones are used.
+/// Writes the keys of the web app's certificates to the data folder. The file names come from the
+/// backup, so only known ones are accepted.
 fn write_web_keys(data: &Path, keys: &Keys) -> Outcome {
     for (name, key) in &keys.web {
         if WEB_KEY_FILES.contains(&name.as_str()) {
@@ -303,37 +352,45 @@ fn write_web_keys(data: &Path, keys: &Keys) -> Outcome {
     Ok(())
 }
 
-/// The servers of the old cluster that a restored server has to watch for. The backup is of the disk `own`.
+/// Lists the servers that a restored server leaves behind. `view` is the cluster in the backup, and
+/// `own_disk` is the disk that the backup was taken from.
 ///
-/// A `proof` is the secret behind the new disk ID of a restored site, which stays in the old cluster.
+/// The restored server keeps contacting the result's `addresses`, to find out whether the old
+/// cluster still runs. Servers at sites without a vote go into `at_sites` instead, because they run
+/// on by themselves until the operator has them join.
+///
+/// `site_secret` is given if the restored server is itself at such a site. That server stays in the
+/// old cluster, so it leaves no other site behind.
 pub(super) fn former_servers(
     view: &ClusterView,
-    own: ServerId,
-    proof: Option<Secret>,
+    own_disk: ServerId,
+    site_secret: Option<Secret>,
 ) -> FormerServers {
+    let is_restored_site = site_secret.is_some();
     let mut former = FormerServers {
-        own_disk: Some(own),
-        own_site: view.site(own),
-        proof,
+        own_disk: Some(own_disk),
+        own_site: view.site(own_disk),
+        proof: site_secret,
         ..FormerServers::default()
     };
 
     for member in &view.roster.members {
         let address = view.address(member).to_owned();
-        if let Some(site) = view.site_name(member.disk)
-            && view.may_be_away(member.disk)
-        {
-            if member.disk != own && former.proof.is_none() {
-                former.at_sites.insert(member.name.clone(), (site, address));
-            }
-        } else {
+        let site_without_vote =
+            view.site_name(member.disk).filter(|_| view.may_be_away(member.disk));
+        let Some(site) = site_without_vote else {
             former.addresses.insert(address);
+            continue;
+        };
+        if member.disk != own_disk && !is_restored_site {
+            former.at_sites.insert(member.name.clone(), (site, address));
         }
     }
     former
 }
 
-/// Starts the server and prints its links, unless something else is in charge of running it.
+/// Ends a recovery: starts the server whose configuration is in `file`. After `--new-keys`, it also
+/// prints what the operator still has to do.
 pub(super) fn start(file: &Path, recover: &Recover) -> Outcome {
     start_server(file, recover)?;
     if recover.new_keys {
@@ -342,6 +399,8 @@ pub(super) fn start(file: &Path, recover: &Recover) -> Outcome {
     Ok(())
 }
 
+/// Starts the server, waits until it is ready, and prints how to reach it. With `--no-start`, or if
+/// something else is in charge of running the server, it only prints instructions.
 fn start_server(file: &Path, recover: &Recover) -> Outcome {
     let Some(home) = Home::of(file)?.filter(|_| !recover.no_start) else {
         print_out(format!(

@@ -1,8 +1,13 @@
 //! Starts and stops this machine's server on behalf of commands such as `new`, `join` and
 //! `restart`.
 //!
-//! The server runs as a systemd service, as a background process, or under `chatty-server serve`.
-//! [`Home`] says which.
+//! The server runs in one of three ways, and its [`Home`] says which:
+//!
+//! - As a systemd service (`is_service`). This file creates the service's user and unit file when
+//!   they are first needed.
+//! - Under `chatty-server serve` (`is_served`), as in a container. `serve` starts the server by
+//!   itself, unless a command holds a [`Pause`].
+//! - Otherwise as a background process, whose output goes to the file `log` in its folder.
 
 use std::fs::{self, File};
 use std::os::unix::fs::chown;
@@ -22,20 +27,24 @@ use nix::unistd::User;
 use super::Outcome;
 use super::home::{Home, SERVICE_HOME};
 use super::lifecycle::DRAIN_LIMIT;
-use super::pause::Pause;
+use super::pause::{self, Pause};
 
-/// The name of the user and of the unit.
+/// The name of the system user and of the systemd unit.
 const NAME: &str = "chatty";
-const UNIT: &str = include_str!("chatty.service");
+/// The text of the unit file.
+const UNIT_TEXT: &str = include_str!("chatty.service");
 const UNIT_FILE: &str = "/etc/systemd/system/chatty.service";
-/// The program that [`UNIT`] names.
+/// Where packages install this program. [`UNIT_TEXT`] has this path.
 const PACKAGED_PROGRAM: &str = "/usr/bin/chatty-server";
-/// Where the program is copied if it is in a place that the service's user may not reach.
+/// Where this program is copied if it runs from any other place, which the service's user may be
+/// unable to read.
 const COPIED_PROGRAM: &str = "/usr/local/bin/chatty-server";
 /// How long a server has to open its database.
 const START_LIMIT: Duration = Duration::from_secs(120);
 /// How long a removed server has to exit.
 pub(super) const EXIT_LIMIT: Duration = Duration::from_secs(15);
+/// How often a server is checked while waiting for it to start or exit.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How many lines of a server's log are shown if it does not start.
 const LOG_LINES: usize = 5;
 
@@ -45,15 +54,24 @@ pub(super) fn prepare(home: &Home) -> Outcome {
     files::create_folder(&home.dir, Readable::ByOwner)?;
     if home.is_service {
         if Path::new(UNIT_FILE).exists() {
-            // A server that cannot start is restarted every second, and would see half of its
-            // files.
+            // systemd restarts a failing server every second. That server would see half of the
+            // files that the caller is about to write.
             stop()?;
         }
 
         if User::from_name(NAME)?.is_none() {
-            let options =
-                ["--system", "--user-group", "--shell", "/usr/sbin/nologin", "--home-dir"];
-            run("useradd", &[&options[..], &[SERVICE_HOME, NAME]].concat())?;
+            run(
+                "useradd",
+                &[
+                    "--system",
+                    "--user-group",
+                    "--shell",
+                    "/usr/sbin/nologin",
+                    "--home-dir",
+                    SERVICE_HOME,
+                    NAME,
+                ],
+            )?;
         }
 
         let user = User::from_name(NAME)?.ok_or("the user chatty could not be created")?;
@@ -63,9 +81,14 @@ pub(super) fn prepare(home: &Home) -> Outcome {
     Ok(as_owner_of(&home.dir, || files::create_folder(&home.data(), Readable::ByOwner))?)
 }
 
-/// The configuration of the server in this folder, if it is running.
+/// The configuration of the server in this folder, or `None` if the server is not running.
 pub(super) fn running(home: &Home) -> Option<Config> {
-    config::load(&home.config_file()).ok().filter(|config| control::listen_address(config).is_ok())
+    config::load(&home.config_file()).ok().filter(is_running)
+}
+
+/// Whether a server process has the control socket of this configuration open.
+fn is_running(config: &Config) -> bool {
+    control::listen_address(config).is_ok()
 }
 
 /// Gives a server that was just removed some time to release its data folder.
@@ -73,11 +96,11 @@ pub(super) fn await_exit(data: &Path) {
     let began = Instant::now();
     let is_in_use = || matches!(data_dir::check_free(data), Err(DataDirError::InUse { .. }));
     while is_in_use() && began.elapsed() < EXIT_LIMIT {
-        std::thread::sleep(Duration::from_millis(20));
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
-/// Starts the server unless it is running, and waits until it answers.
+/// Starts the server unless it is running, and waits until it answers. Returns its configuration.
 pub(super) fn start(home: &Home) -> Outcome<Config> {
     if let Some(config) = running(home) {
         return Ok(config);
@@ -85,7 +108,9 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
 
     let config = config::load(&home.config_file())?;
     let log = home.dir.join("log");
-    let (mut child, where_to_look) = if home.is_served {
+
+    // Only a background process is a child of this command.
+    let (mut child, log_location) = if home.is_served {
         // `serve` starts the server by itself.
         (None, "the log of `chatty-server serve`".to_owned())
     } else if home.is_service {
@@ -97,27 +122,29 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
 
     let name = &config.name;
     let began = Instant::now();
-    while control::listen_address(&config).is_err() {
+    while !is_running(&config) {
+        // `Ok(None)` means that the child is still running.
         let has_exited = child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None)));
         if has_exited {
             return Err(format!("{name} did not start:\n  {}", last_lines(&log)).into());
         }
-        if began.elapsed() > START_LIMIT || (home.is_served && !super::pause::is_served(&home.dir))
-        {
-            return Err(format!("{name} did not start; see {where_to_look}").into());
+
+        let has_serve_exited = home.is_served && !pause::is_served(&home.dir);
+        if began.elapsed() > START_LIMIT || has_serve_exited {
+            return Err(format!("{name} did not start; see {log_location}").into());
         }
-        std::thread::sleep(Duration::from_millis(20));
+        std::thread::sleep(POLL_INTERVAL);
     }
 
     warn_of_quick_build();
     if home.is_service {
-        print_err(format!("Started {name} as the service {NAME}. Its log: {where_to_look}"));
+        print_err(format!("Started {name} as the service {NAME}. Its log: {log_location}"));
     } else if home.is_served {
         print_err(format!("Started {name}."));
     } else {
         print_err(format!(
             "Started {name} in the background; it will not start by itself after a reboot. Its \
-             log: {where_to_look}"
+             log: {log_location}"
         ));
     }
     Ok(config)
@@ -132,13 +159,15 @@ fn last_lines(log: &Path) -> String {
     last.join("\n  ")
 }
 
-/// Stops the server if it runs, and keeps it stopped until the result is dropped and [`start`] is
-/// called.
+/// Drains and stops the server if it is running, even if the drain times out.
+///
+/// The server stays stopped until the caller drops the [`Pause`] and calls [`start`].
 pub(super) fn halt(home: &Home) -> Outcome<Pause> {
     drain(home, DRAIN_LIMIT, OnTimeout::Stop, |_| {})
 }
 
-/// Like [`halt`], but gives the server up to `limit` to hand over its clients and data first.
+/// Like [`halt`], but the caller chooses how long the server has to hand over its clients and data,
+/// and what happens after that time. `report` receives progress messages.
 pub(super) fn drain(
     home: &Home,
     limit: Duration,
@@ -153,6 +182,7 @@ pub(super) fn drain(
             }
             Err(error) => return Err(error.into()),
         }
+
         if home.is_service && Path::new(UNIT_FILE).exists() { stop() } else { Ok(()) }
     })
 }
@@ -162,29 +192,31 @@ pub(super) fn stop() -> Outcome {
     run("systemctl", &["stop", NAME])
 }
 
+/// Enables and starts the system service. It first writes the unit file, if that is missing.
 fn start_service() -> Outcome {
     let unit = Path::new(UNIT_FILE);
     if !unit.exists() {
-        let program = installed_program()?;
-        let text = UNIT.replace(PACKAGED_PROGRAM, &program.to_string_lossy());
+        let program = install_program()?;
+        let text = UNIT_TEXT.replace(PACKAGED_PROGRAM, &program.to_string_lossy());
         files::write(unit, &text, Readable::ByAll)?;
     }
     run("systemctl", &["daemon-reload"])?;
     run("systemctl", &["enable", "--now", NAME])
 }
 
-/// Replaces the service's copy of the program, if it runs one.
+/// Copies this program over [`COPIED_PROGRAM`], if that is what the service runs.
 pub(super) fn update_program(home: &Home) -> Outcome {
     if home.is_service
         && files::read(Path::new(UNIT_FILE)).is_ok_and(|unit| unit.contains(COPIED_PROGRAM))
     {
-        installed_program()?;
+        install_program()?;
     }
     Ok(())
 }
 
-/// Returns a path from which the service can run this program, and copies it there if necessary.
-fn installed_program() -> Outcome<PathBuf> {
+/// Copies this program to [`COPIED_PROGRAM`], unless it runs from there or from a package. Returns
+/// the path from which the service can run it.
+fn install_program() -> Outcome<PathBuf> {
     let own = std::env::current_exe()?;
     let copy = PathBuf::from(COPIED_PROGRAM);
     if own == Path::new(PACKAGED_PROGRAM) || own == copy {
@@ -197,22 +229,25 @@ fn installed_program() -> Outcome<PathBuf> {
 
 /// Starts the server as a background process that appends its output to `log`.
 fn spawn(home: &Home, log: &Path) -> Outcome<Child> {
-    let open = || File::options().create(true).append(true).open(log);
-    let out = as_owner_of(&home.dir, open).map_err(FileError::new(log, "opening"))?;
+    let open_log = || File::options().create(true).append(true).open(log);
+    let output = as_owner_of(&home.dir, open_log).map_err(FileError::new(log, "opening"))?;
+
     let mut command = Command::new(std::env::current_exe()?);
     command.args(["run", "--config"]).arg(home.config_file()).current_dir(&home.dir);
-    // In its own process group, Ctrl-C and closing the terminal do not reach it.
-    command.stdin(Stdio::null()).stderr(out.try_clone()?).stdout(out).process_group(0);
+    command.stdin(Stdio::null()).stderr(output.try_clone()?).stdout(output);
+    // 0 gives the server its own process group, which Ctrl-C and closing the terminal don't reach.
+    command.process_group(0);
     Ok(command.spawn()?)
 }
 
+/// Runs a system tool and waits for it. If the tool fails, the error quotes its standard error.
 fn run(program: &str, arguments: &[&str]) -> Outcome {
-    let done = Command::new(program).args(arguments).stdin(Stdio::null()).output();
-    let reason = match done {
-        Ok(done) if done.status.success() => return Ok(()),
-        Ok(done) => String::from_utf8_lossy(&done.stderr).trim().to_owned(),
+    let result = Command::new(program).args(arguments).stdin(Stdio::null()).output();
+    let reason = match result {
+        Ok(output) if output.status.success() => return Ok(()),
+        Ok(output) => String::from_utf8_lossy(&output.stderr).trim().to_owned(),
         Err(error) => error.to_string(),
     };
-    let command = arguments.join(" ");
-    Err(format!("`{program} {command}` failed: {reason}\nSee `journalctl -u {NAME}`. With --dir, no service is set up.").into())
+    let arguments = arguments.join(" ");
+    Err(format!("`{program} {arguments}` failed: {reason}\nSee `journalctl -u {NAME}`. With --dir, no service is set up.").into())
 }

@@ -1,7 +1,11 @@
 //! The extra steps of `chatty-server recover --new-keys`, which an operator runs after a theft.
 //!
-//! New keys are not enough, because a stolen machine holds other secrets too. This retires the
-//! secret that the peers of `serve` share, and lists what the operator has to change by hand.
+//! New keys are not enough, because a stolen machine holds other secrets too. One is
+//! `CHATTY_SECRET`, with which servers in containers (`chatty-server serve`) join the cluster. The
+//! [`Lineage`], a file in the data folder, has a hash of each such secret that the server has run
+//! with. [`retire_secrets`] marks those as *retired*, so that they are no longer accepted.
+//!
+//! The operator has to change the remaining secrets by hand. [`print_checklist`] lists them.
 
 use std::io::{self, IsTerminal as _};
 
@@ -15,8 +19,8 @@ use chatty_services::system::console::print_err;
 use super::serve::arguments::secret_in_environment;
 use super::{Outcome, prompt};
 
-/// What to do for each setting that is in use.
-const STEPS: [(&str, &str); 4] = [
+/// The keys of cluster settings, each with what the operator has to do if that setting is in use.
+const STEPS_BY_SETTING: [(&str, &str); 4] = [
     (
         "backup.folder",
         "End the stolen machine's access to the backup folder and to off-site copies, and change their passwords.",
@@ -34,15 +38,18 @@ const STEPS: [(&str, &str); 4] = [
 
 /// Marks all recorded values of `CHATTY_SECRET` as retired.
 ///
-/// Versions before 0.5.0 recorded no secret. The one in this container may then be the old one or
-/// already its replacement, so the operator is asked.
+/// Data from before version 0.5.0 has no recorded secret. The secret in this process's environment
+/// may then be the old one or already its replacement, so the operator is asked. Without a
+/// terminal, it counts as stolen.
 pub(super) fn retire_secrets(lineage: &mut Lineage) -> Outcome {
     if let Some(secret) = secret_in_environment()
         && !lineage.has_secret()
     {
         let question = "Could a stolen machine have had this container's CHATTY_SECRET? [Y/n]";
-        if !io::stdin().is_terminal() || !prompt(question)?.starts_with('n') {
-            lineage.record_secret(&secret, random::bits64()?);
+        let is_safe = io::stdin().is_terminal() && prompt(question)?.starts_with('n');
+        if !is_safe {
+            let salt = random::bits64()?;
+            lineage.record_secret(&secret, salt);
         }
     }
     lineage.retire_secrets();
@@ -54,8 +61,10 @@ fn is_in_use(rows: &[SettingRow], key: &str) -> bool {
     rows.iter().any(|row| row.key == key && !matches!(&*row.value, "" | "no"))
 }
 
-/// Prints what the operator still has to do. If the server is not running, its settings are
-/// unknown, so the steps for all settings are listed.
+/// Prints what the operator still has to do. `keeps_secret` says whether `--keep-secret` was given.
+///
+/// If the server is not running, its settings are unknown, so the steps for all settings are
+/// listed.
 pub(super) fn print_checklist(config: &Config, keeps_secret: bool) -> Outcome {
     let mut steps = Vec::new();
     let lineage = Lineage::read(&config.data)?;
@@ -71,9 +80,9 @@ pub(super) fn print_checklist(config: &Config, keeps_secret: bool) -> Outcome {
         steps.push(format!("Run `chatty-server join` on {name}. If it is stolen or gone, run `chatty-server remove {name}` here."));
     }
 
-    let listed = control::settings(config, SettingsCommand::List).ok();
-    let rows: Option<Vec<SettingRow>> = listed.and_then(|text| serde_json::from_str(&text).ok());
-    for (key, step) in STEPS {
+    let json = control::settings(config, SettingsCommand::List).ok();
+    let rows: Option<Vec<SettingRow>> = json.and_then(|json| serde_json::from_str(&json).ok());
+    for (key, step) in STEPS_BY_SETTING {
         match &rows {
             None => steps.push(format!("If you use {key}: {step}")),
             Some(rows) if is_in_use(rows, key) => steps.push(step.to_owned()),
