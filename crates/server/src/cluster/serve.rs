@@ -1,9 +1,18 @@
-//! `chatty-server serve`: runs a server in the foreground, as a container does. Depending on what
-//! its folder holds, it creates a cluster, joins one, or resumes as a member.
-//! `docs/operate/containers.md` has the rules.
+//! `chatty-server serve`: runs a server in the foreground, as a container does.
+//! `docs/operate/containers.md` has the rules for operators.
 //!
-//! The process executes itself again after setting its folder up, and after leaving the cluster. So
-//! each such stage starts from the folder alone, as after a crash.
+//! The process works in *stages*, and its folder's [`FolderState`] decides what a stage does. If
+//! the folder holds a member of a cluster, [`resume`] runs that server. Otherwise [`setup`] creates
+//! a cluster, joins one, or waits. To begin the next stage, the process executes itself again. So
+//! each stage starts from the folder alone, as after a crash.
+//!
+//! A command such as `restart` can request a *pause*, to work on the folder without ending the
+//! container. That ends the current stage, and the next one waits until the command has finished.
+//!
+//! `serve` gets its options at every start. Before it runs a member, it writes those that concern
+//! only this machine to `server.toml`. Small files in the data folder record what it has written.
+//!
+//! The *peers* are the other servers in `CHATTY_PEERS`. They all share the secret `CHATTY_SECRET`.
 
 pub(crate) mod arguments;
 mod decision;
@@ -40,32 +49,40 @@ use super::{Address, Outcome, enrol, install, new, pause, restore};
 use crate::run::{self, RunError};
 use arguments::Serve;
 
-/// The file with the options for the web app that were last applied.
+/// The file with the hosting options that were last applied. Those say how browsers reach the web
+/// app: its port, certificate or proxy.
 const HOSTING_FILE: &str = "serve-options.json";
-/// The file that names the sections whose key an option has set.
-const KEYS_FILE: &str = "serve-keys.json";
-/// The file with the last `--instance` that took part in the cluster.
+/// The file that lists the sections of `server.toml` in which [`apply_config_keys`] has set a key.
+const CONFIG_KEYS_FILE: &str = "serve-keys.json";
+/// The file with the `--instance` (the ID of a container) that last took part in the cluster.
 const INSTANCE_FILE: &str = "serve-instance";
-/// The file with the settings of a new chat, until they are stored.
+/// The file that keeps the settings from `chatty-server create --set` until the new cluster runs
+/// and has stored them.
 const SETTINGS_FILE: &str = "serve-settings.json";
-/// The environment variable that is set once the process has executed itself again.
+/// The environment variable that is set in every stage but the first.
 const CONTINUED: &str = "CHATTY_CONTINUED";
+/// How many times storing a setting from [`SETTINGS_FILE`] is retried.
 const SETTING_RETRIES_MAX: u32 = 120;
+/// The time between two attempts, wherever `serve` and its commands wait for something.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// What a server's folder holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Folder {
+enum FolderState {
+    /// No configuration and no data.
     Empty,
-    /// An unfinished join, or a server that another one has replaced at its address.
+    /// A server that has to join: its join is unfinished, its data is lost, or another server has
+    /// replaced it at its address.
     Joining,
+    /// A member of a cluster, which is ready to run.
     Member,
     /// A server that was removed, or that a recovery has left out.
     Removed,
 }
 
-impl Folder {
-    fn of(home: &Home, address: &str) -> Outcome<Self> {
+impl FolderState {
+    /// Finds out what the folder `home` holds. `address` is this server's address.
+    fn read(home: &Home, address: &str) -> Outcome<Self> {
         let file = home.config_file();
         let data = home.data();
         if restore::marker(home).exists() {
@@ -89,63 +106,78 @@ impl Folder {
         }
 
         let config = match config::load(&file) {
-            // Only the data is lost.
+            // The data is lost, and with it the roster that the configuration needs.
             Err(_) if data_dir::owner(&data)?.is_none() => return Ok(Self::Joining),
             loaded => loaded?,
         };
+
         let stored = roster_file::read(&config.data)?;
-        let owner = data_dir::owner(&config.data)?;
-        let (Some(stored), Some((_, disk))) = (stored, owner) else {
+        let cluster_and_disk = data_dir::owner(&config.data)?;
+        let (Some(stored), Some((_, disk))) = (stored, cluster_and_disk) else {
+            // Nothing says that the server has left. For example, a server whose `server.toml` has
+            // a fixed list of servers stores no roster.
             return Ok(Self::Member);
         };
 
+        // A recovery starts a new era of rosters. `member_era` is the last era in which this server
+        // was a member.
         let roster = &stored.view.roster;
         let was_left_out_by_recovery =
             roster.member(disk).is_none() && roster.id.era != stored.member_era;
-        Ok(if was_left_out_by_recovery {
-            Self::Removed
-        } else if !authority::was_removed(&config) {
-            Self::Member
-        } else if stored.view.servers().iter().any(|server| server.addr == address) {
-            Self::Joining
-        } else {
-            Self::Removed
-        })
+        if was_left_out_by_recovery {
+            return Ok(Self::Removed);
+        }
+        if !authority::was_removed(&config) {
+            return Ok(Self::Member);
+        }
+
+        let was_replaced = stored.view.servers().iter().any(|server| server.addr == address);
+        Ok(if was_replaced { Self::Joining } else { Self::Removed })
     }
 }
 
+/// Runs one stage of `serve`, and then executes the next. It returns only after an error, or when
+/// the server has stopped normally.
 pub(crate) fn run(serve: Serve) -> Outcome {
+    // This process runs the server itself, so it involves neither systemd nor another `serve`.
     let home = Home { is_service: false, is_served: false, ..Home::choose(serve.dir.as_deref())? };
     pause::wait(&home)?;
-    let mut folder = Folder::of(&home, &serve.address.to_string())?;
-    if folder == Folder::Empty {
-        serve.check(&home).map_err(arguments::name_variables)?;
+
+    let mut state = FolderState::read(&home, &serve.address.to_string())?;
+    if state == FolderState::Empty {
+        serve.check_for_new_server(&home).map_err(arguments::name_variables)?;
     }
 
-    let peers = serve.peers()?;
+    let peers = serve.load_peers()?;
     let is_first_stage = std::env::var_os(CONTINUED).is_none();
     if is_first_stage {
+        // The claim shows other commands that `serve` runs this folder. It lasts for all stages.
         pause::claim(&home, &serve.address).map_err(|error| format!("CHATTY_DIR: {error}"))?;
         make_private(&home);
     }
 
     // A removed server only joins again in a new container, or on a fresh start with `--rejoin`.
     // Otherwise `remove` would not last.
-    let is_new_instance = serve
-        .instance
-        .as_ref()
-        .is_some_and(|id| files::read(&home.data().join(INSTANCE_FILE)).ok().as_ref() != Some(id));
-    if folder == Folder::Removed && (serve.rejoin && is_first_stage || is_new_instance) {
-        folder = Folder::Joining;
+    let is_new_instance = serve.instance.as_ref().is_some_and(|instance| {
+        let recorded = files::read(&home.data().join(INSTANCE_FILE)).ok();
+        recorded.as_ref() != Some(instance)
+    });
+    let may_rejoin = is_new_instance || (serve.rejoin && is_first_stage);
+    if state == FolderState::Removed && may_rejoin {
+        state = FolderState::Joining;
     }
 
-    if folder == Folder::Member {
+    if state == FolderState::Member {
         resume(&serve, &home, peers.clone())?;
-        if !pause::is_requested(&home) && Folder::of(&home, &peers.address)? == Folder::Member {
+
+        // Another stage follows if the server stopped for a pause, or because it left the cluster.
+        let is_finished = !pause::is_requested(&home)
+            && FolderState::read(&home, &peers.address)? == FolderState::Member;
+        if is_finished {
             return Ok(());
         }
     } else {
-        setup::run(&serve, &home, &peers, folder)?;
+        setup::run(&serve, &home, &peers, state)?;
     }
 
     // Start the next stage. `exec` only returns if it fails.
@@ -154,31 +186,44 @@ pub(crate) fn run(serve: Serve) -> Outcome {
     Err(next.exec().into())
 }
 
+/// Whether this server is the first in `CHATTY_PEERS`, or that list is empty.
+fn is_first_server(peers: &Peers) -> bool {
+    peers.list.first().is_none_or(|first| *first == peers.address)
+}
+
 /// Runs the server of a folder that holds a member, until it stops.
 fn resume(serve: &Serve, home: &Home, mut peers: Peers) -> Outcome {
     let file = home.config_file();
+
+    // The lineage has a hash of each secret that this server has run with, so that
+    // `recover --new-keys` can retire them all after a theft.
     if let Some(secret) = &peers.secret {
         let data = config::load(&file)?.data;
         let mut lineage = Lineage::read(&data)?;
-        if lineage.record_secret(secret, random::bits64()?) {
+        let salt = random::bits64()?;
+        let is_new_secret = lineage.record_secret(secret, salt);
+        if is_new_secret {
             lineage.write(&data)?;
         }
         peers.is_secret_retired = lineage.is_retired(secret);
     }
 
     apply_options(serve, home, &config::load(&file)?).map_err(arguments::name_variables)?;
-    if peers.list.first().is_none_or(|first| *first == peers.address) {
+
+    if is_first_server(&peers) {
         let config = config::load(&file)?;
-        std::thread::spawn(move || log_links(&config));
+        std::thread::spawn(move || finish_setup_once_ready(&config));
     }
 
-    if let Some(id) = serve.instance.clone() {
+    if let Some(instance) = serve.instance.clone() {
         let config = config::load(&file)?;
-        std::thread::spawn(move || record_once_linked(&config, &id));
+        std::thread::spawn(move || record_instance_once_linked(&config, &instance));
     }
 
     match run::with_peers(&file, Some(peers)) {
+        // `Excluded` means that a recovery has left this server out. The next stage handles that.
         Ok(()) | Err(RunError::Excluded) => Ok(()),
+        // Starting again repairs the database. `restart` only returns if it gives up.
         Err(RunError::Damaged(reason)) => Err(restart::restart(reason).into()),
         Err(error) => Err(error.into()),
     }
@@ -187,12 +232,16 @@ fn resume(serve: &Serve, home: &Home, mut peers: Peers) -> Outcome {
 /// Restricts the data folder and the keys to their owner. Kubernetes opens a whole volume to its
 /// pod's group.
 fn make_private(home: &Home) {
-    let entries =
-        fs::read_dir(home.data()).into_iter().flatten().flatten().map(|entry| entry.path());
-    let keys = entries.filter(|path| path.extension().is_some_and(|ending| ending == "key"));
-    for (path, mode) in keys.map(|key| (key, 0o600)).chain([(home.data(), 0o700)]) {
+    // Entries that can't be read are skipped, and so is a missing folder.
+    let entries = fs::read_dir(home.data()).into_iter().flatten().filter_map(Result::ok);
+    let paths = entries.map(|entry| entry.path());
+    let key_files = paths.filter(|path| path.extension().is_some_and(|ending| ending == "key"));
+
+    let paths_and_modes = key_files.map(|file| (file, 0o600)).chain([(home.data(), 0o700)]);
+    for (path, mode) in paths_and_modes {
         let restrict = || fs::set_permissions(&path, Permissions::from_mode(mode));
-        if let Err(error) = as_owner_of(&home.dir, restrict)
+        let result = as_owner_of(&home.dir, restrict);
+        if let Err(error) = result
             && path.exists()
         {
             print_err(format!("warning: cannot make {} private: {error}", path.display()));
@@ -202,8 +251,9 @@ fn make_private(home: &Home) {
 
 /// Records the `--instance` once the server has a link to a peer. A server that was removed before
 /// this instance started never gets a link, so the instance still counts as new and joins again.
-fn record_once_linked(config: &Config, instance: &str) {
-    while !control::links(config).is_ok_and(|links| !links.linked.is_empty()) {
+fn record_instance_once_linked(config: &Config, instance: &str) {
+    let has_link = || control::links(config).is_ok_and(|links| !links.linked.is_empty());
+    while !has_link() {
         std::thread::sleep(RETRY_INTERVAL);
     }
     if let Err(error) = record_instance(&config.data, instance) {
@@ -215,30 +265,33 @@ fn record_instance(data: &Path, instance: &str) -> Result<(), FileError> {
     as_owner_of(data, || files::write(&data.join(INSTANCE_FILE), instance, Readable::ByOwner))
 }
 
-/// Applies the options for this machine if they have changed, and points out those that no longer
-/// apply.
+/// Updates `server.toml` if the options for this machine have changed. It also warns of options
+/// that no longer have an effect.
 fn apply_options(serve: &Serve, home: &Home, config: &Config) -> Outcome {
+    // No other process may be running this server.
     data_dir::check_free(&config.data)?;
+
     let options = &serve.options;
     let address = &serve.address;
     check_address(address, config)?;
 
     let view = roster_file::read(&config.data)?.map(|stored| stored.view);
-    let public = view.as_ref().and_then(|view| view.roster.public_name.clone());
+    let public_name = view.as_ref().and_then(|view| view.roster.public_name.clone());
     let site = view.and_then(|view| view.site(view.roster.named(&config.name)?.disk));
-    warn_of_ignored_options(serve, config, site, public.as_ref());
+    warn_of_ignored_options(serve, config, site, public_name.as_ref());
 
-    let applied: Option<ClusterOptions> = StateFile::open(&config.data, HOSTING_FILE).1.flatten();
-    if applied != options.hosting() {
+    // The file has `null` if no hosting option was given. A missing file means the same.
+    let (_, applied) = StateFile::open::<Option<ClusterOptions>>(&config.data, HOSTING_FILE);
+    if applied.flatten() != options.hosting() {
         let hosting =
-            ClusterOptions { public: public.clone(), ..options.clone() }.settings(address)?;
-        install::change_hosting(home, config, hosting, public.as_ref(), address)?;
+            ClusterOptions { public: public_name.clone(), ..options.clone() }.settings(address)?;
+        install::change_hosting(home, config, hosting, public_name.as_ref(), address)?;
         let text = serde_json::to_string(&options.hosting())?;
         as_owner_of(&config.data, || {
             files::write(&config.data.join(HOSTING_FILE), &text, Readable::ByOwner)
         })?;
     }
-    apply_keys(serve, home, config)
+    apply_config_keys(serve, home, config)
 }
 
 /// Checks that a changed `--address` resolves, and still has the port that the server listens on.
@@ -258,11 +311,12 @@ fn check_address(address: &Address, config: &Config) -> Outcome {
 }
 
 /// Warns of options that only apply to a new server or cluster, and differ from the current state.
+/// `site` and `public_name` are the current values in the roster.
 fn warn_of_ignored_options(
     serve: &Serve,
     config: &Config,
     site: Option<Site>,
-    public: Option<&String>,
+    public_name: Option<&String>,
 ) {
     let name = &config.name;
     let options = &serve.options;
@@ -278,7 +332,7 @@ fn warn_of_ignored_options(
         ));
     }
 
-    if options.public.is_some() && options.public.as_ref() != public {
+    if options.public.is_some() && options.public.as_ref() != public_name {
         warn_of_cluster_option("CHATTY_PUBLIC", "public_name");
     }
 
@@ -294,42 +348,51 @@ fn warn_of_cluster_option(variable: &str, key: &str) {
     ));
 }
 
-/// Writes the options that stand for one key of `server.toml` each, and removes those that are no
-/// longer given.
-fn apply_keys(serve: &Serve, home: &Home, config: &Config) -> Outcome {
-    let applied: Vec<String> = StateFile::open(&config.data, KEYS_FILE).1.unwrap_or_default();
+/// Applies the options that each stand for one key of `server.toml`, such as `--log-level`.
+///
+/// If an option is no longer given, its key is removed. A key that the operator wrote by hand stays
+/// unless its option is given.
+fn apply_config_keys(serve: &Serve, home: &Home, config: &Config) -> Outcome {
+    let (_, applied_sections) = StateFile::open::<Vec<String>>(&config.data, CONFIG_KEYS_FILE);
+    let applied_sections = applied_sections.unwrap_or_default();
     let file: toml::Table = config::from_toml(&config.file, &files::read(&config.file)?)?;
-    let all = [
+
+    // Each entry is a section, a key in that section, and the option's value if it was given.
+    let keys = [
         ("log", "level", serve.log_level.as_ref()),
         ("monitoring", "listen", serve.monitoring.as_ref()),
         ("irc", "listen", serve.irc.as_ref()),
         ("backup", "command", serve.backup_command.as_ref()),
     ];
 
-    let changed: Vec<_> = all
-        .into_iter()
-        .filter(|(section, key, wanted)| {
-            let current = file.get(*section).and_then(|table| table.get(*key)?.as_str());
-            let was_set_by_option = applied.iter().any(|applied| applied == section);
-            current != wanted.map(String::as_str) && (wanted.is_some() || was_set_by_option)
-        })
-        .collect();
-    if changed.is_empty() {
+    let mut changes = Vec::new();
+    let mut given_sections = Vec::new();
+    for (section, key, wanted) in keys {
+        let current = file.get(section).and_then(|table| table.get(key)?.as_str());
+        let was_set_by_option = applied_sections.iter().any(|applied| applied.as_str() == section);
+        let is_managed_by_option = wanted.is_some() || was_set_by_option;
+        if is_managed_by_option && current != wanted.map(String::as_str) {
+            changes.push((section, key, wanted));
+        }
+        if wanted.is_some() {
+            given_sections.push(section);
+        }
+    }
+    if changes.is_empty() {
         return Ok(());
     }
 
-    install::change_keys(home, config, &serve.address, &changed)?;
-    let given: Vec<_> =
-        all.iter().filter(|(.., value)| value.is_some()).map(|(section, ..)| section).collect();
-    let text = serde_json::to_string(&given)?;
+    install::change_keys(home, config, &serve.address, &changes)?;
+    let text = serde_json::to_string(&given_sections)?;
     Ok(as_owner_of(&config.data, || {
-        files::write(&config.data.join(KEYS_FILE), &text, Readable::ByOwner)
+        files::write(&config.data.join(CONFIG_KEYS_FILE), &text, Readable::ByOwner)
     })?)
 }
 
-/// Logs the links for users once the server has caught up, and so knows whether there is an owner.
-/// Before that, it stores a new chat's initial settings.
-fn log_links(config: &Config) {
+/// Waits until the server has caught up with the cluster. It then stores a new cluster's initial
+/// settings, and logs the URLs with which users connect. Those include the owner's link unless
+/// there is an owner, which only a server that has caught up knows.
+fn finish_setup_once_ready(config: &Config) {
     while control::ready(config).is_err() {
         std::thread::sleep(RETRY_INTERVAL);
     }
@@ -343,9 +406,9 @@ fn log_links(config: &Config) {
     }
 }
 
+/// Has the running server store the settings in [`SETTINGS_FILE`], if any, and deletes that file.
 fn store_initial_settings(config: &Config) -> Outcome {
-    let settings: Option<Vec<control::SettingChange>> =
-        StateFile::open(&config.data, SETTINGS_FILE).1;
+    let (_, settings) = StateFile::open::<Vec<control::SettingChange>>(&config.data, SETTINGS_FILE);
     for change in settings.unwrap_or_default() {
         // A setting is refused while a server that is joining has not linked yet.
         let store = || control::settings(config, control::SettingsCommand::Change(change.clone()));

@@ -1,11 +1,16 @@
-//! Answers on the port of a server that has no data yet.
+//! Answers on the port of an *empty* server: one that runs `chatty-server serve` and has no data
+//! yet.
 //!
-//! The first server in the list only creates a cluster once all its peers have answered that they
-//! are empty. This listener gives that answer. It also receives the request of
+//! The first server in `CHATTY_PEERS` only creates a cluster once all its peers have answered that
+//! they are empty. An empty server can't run the real server to give that answer, so `setup.rs`
+//! runs an [`EmptyListener`] while it waits. The listener also receives the request of
 //! `chatty-server create`.
+//!
+//! Callers use the enrolment protocol, with which servers join a cluster. Of its requests, only
+//! `Discover` ("what is your state?") is answered. Error texts call this server "it", because they
+//! appear in the caller's log, after this server's address.
 
 use std::net::SocketAddr;
-
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -22,12 +27,12 @@ use tokio::task::JoinSet;
 
 use super::super::Outcome;
 
-/// The most requests at the same time.
+/// How many callers are served at the same time. Further connections are dropped.
 const CALLERS_MAX: usize = 64;
-/// How long callers have to receive the close.
+/// How long the listener waits after closing its connections, so that the callers learn of it.
 const CLOSE_LIMIT: Duration = Duration::from_millis(500);
 
-/// Answers on the server's port until it is dropped, which frees the port.
+/// A listener that answers on the server's port. Dropping it frees the port.
 pub(super) struct EmptyListener {
     endpoint: Endpoint,
     responder: Arc<Responder>,
@@ -36,12 +41,16 @@ pub(super) struct EmptyListener {
     _runtime: Runtime,
 }
 
+/// The state that the listener shares with the tasks that answer callers.
 struct Responder {
+    /// This server's address, its list of peers, and their shared secret.
     peers: Peers,
-    /// The only server whose new cluster this one agrees to, in case two have the first address.
-    founder: OnceLock<String>,
-    /// The settings for the new chat, once its creation was requested.
-    creation: OnceLock<Vec<SettingChange>>,
+    /// The random ID of the first caller that wanted to create the cluster. Any other such caller
+    /// is refused. So if two servers have the first address by mistake, only one gets this server's
+    /// agreement.
+    creator_id: OnceLock<String>,
+    /// The settings for the new cluster. They are set once `chatty-server create` has called.
+    requested_settings: OnceLock<Vec<SettingChange>>,
 }
 
 impl EmptyListener {
@@ -49,6 +58,7 @@ impl EmptyListener {
     pub(super) fn start(listen: SocketAddr, name: ServerName, peers: Peers) -> Outcome<Self> {
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
         let entered = runtime.enter();
+
         let cluster = ClusterId::new(random::uuid_v4()?);
         let server = ServerId::new(random::uuid_v4()?);
         let authority = Authority::generate(cluster)?;
@@ -61,16 +71,19 @@ impl EmptyListener {
             reset_secret: random::bytes()?,
         })?;
 
-        let responder =
-            Arc::new(Responder { peers, founder: OnceLock::new(), creation: OnceLock::new() });
+        let responder = Arc::new(Responder {
+            peers,
+            creator_id: OnceLock::new(),
+            requested_settings: OnceLock::new(),
+        });
         tokio::spawn(responder.clone().accept(endpoint.clone()));
         drop(entered);
         Ok(Self { endpoint, responder, _runtime: runtime })
     }
 
-    /// The new chat's settings, if `chatty-server create` has asked for a cluster.
+    /// The new cluster's settings if `chatty-server create` has called, and `None` until then.
     pub(super) fn requested_creation(&self) -> Option<Vec<SettingChange>> {
-        self.responder.creation.get().cloned()
+        self.responder.requested_settings.get().cloned()
     }
 }
 
@@ -82,6 +95,7 @@ impl Drop for EmptyListener {
 }
 
 impl Responder {
+    /// Accepts callers until the endpoint is closed, and answers each in its own task.
     async fn accept(self: Arc<Self>, endpoint: Endpoint) {
         let mut callers = JoinSet::new();
         while let Some(accepted) = endpoint.accept().await {
@@ -91,38 +105,48 @@ impl Responder {
                 && is_enrolment(&connection)
                 && callers.len() < CALLERS_MAX
             {
-                let this = self.clone();
-                callers.spawn(async move { this.serve(&connection).await });
+                let responder = self.clone();
+                callers.spawn(async move { responder.answer(&connection).await });
             }
         }
     }
 
-    async fn serve(&self, connection: &Connection) {
+    /// Answers the request on one connection.
+    async fn answer(&self, connection: &Connection) {
         respond(connection, |request, stream| async move {
             let Request::Discover(request) = request else {
                 return (Err("this server is not a member yet".into()), stream);
             };
-            let answer =
-                self.peers.answer(connection, request, |caller| async { self.state(caller) }).await;
+            // `Peers::answer` runs the closure only if the caller proves that it knows the secret.
+            let answer = self
+                .peers
+                .answer(connection, request, |caller| async { self.handle_discover(caller) })
+                .await;
             (answer, stream)
         })
         .await;
     }
 
-    /// Answers a caller, and records whether it wants to create the cluster or have it created.
-    fn state(&self, caller: Caller) -> Result<PeerState, String> {
+    /// Returns that this server is empty, or why it refuses the caller. It also records if the
+    /// caller wants to create the cluster, or is `chatty-server create`.
+    fn handle_discover(&self, caller: Caller) -> Result<PeerState, String> {
         if caller.list != self.peers.list {
             return Err(format!(
                 "its CHATTY_PEERS is {}; use the same list on all servers",
                 self.peers.list.join(",")
             ));
         }
-        if caller.founder.is_some_and(|id| *self.founder.get_or_init(|| id.clone()) != id) {
-            return Err("it waits for another server with this CHATTY_ADDRESS; if that one is gone, restart it".into());
+
+        // `founder` is set if the caller is a server that wants to create the cluster.
+        if let Some(caller_id) = caller.founder {
+            let creator_id = self.creator_id.get_or_init(|| caller_id.clone());
+            if *creator_id != caller_id {
+                return Err("it waits for another server with this CHATTY_ADDRESS; if that one is gone, restart it".into());
+            }
         }
 
         if caller.requests_creation {
-            self.creation.get_or_init(|| caller.settings);
+            self.requested_settings.get_or_init(|| caller.settings);
         }
         Ok(PeerState::Empty(self.peers.address.clone()))
     }

@@ -1,7 +1,12 @@
-//! The stage of `chatty-server serve` for a folder that holds no member.
+//! The stage of `chatty-server serve` for a folder that holds no member of a cluster.
 //!
-//! It polls the peers until `decision.rs` says that the server can create or join the cluster, and
-//! then writes the server's files. A server that was removed only waits.
+//! [`run`] keeps asking the *peers*, the other servers in `CHATTY_PEERS`, whether they are members
+//! or still *empty* (without data). From their answers, `decision.rs` decides whether this server
+//! creates the cluster, joins it, or waits. Creating and joining only write the server's files. The
+//! next stage then runs the server. A server that was removed from its cluster only waits.
+//!
+//! All waiting ends when another command, such as `recover`, requests a *pause* in order to work on
+//! the folder.
 
 use std::fs::File;
 use std::path::PathBuf;
@@ -27,94 +32,114 @@ use super::super::{Outcome, enrol, new, pause, service};
 use super::arguments::{Creation, Serve};
 use super::decision::{Candidate, Decision};
 use super::empty::EmptyListener;
-use super::{Folder, HOSTING_FILE, RETRY_INTERVAL, record_instance};
+use super::{FolderState, HOSTING_FILE, RETRY_INTERVAL, is_first_server, record_instance};
 
+/// The reason for waiting that is logged until `chatty-server create` is run.
 const NOT_REQUESTED: &str = "no peer answers as a member. If all servers have lost their data, run \
     `chatty-server recover --from BACKUP` on one of them. For a new, empty chat, run `chatty-server create`";
 
-/// Returns once the folder holds a member, or a command wants to work on it.
-pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> Outcome {
+/// Creates or joins a cluster. Returns once the folder holds a member, or a pause is requested.
+pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, state: FolderState) -> Outcome {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
 
-    // The first process of a container ignores signals that it does not handle.
+    // Install signal handlers, because the first process of a container ignores signals that it
+    // does not handle.
     runtime.block_on(async { Signals::install() })?;
-    if folder == Folder::Removed {
+
+    if state == FolderState::Removed {
         return stay_out(serve, home);
     }
 
     service::prepare(home).map_err(|error| format!("CHATTY_DIR: {error}"))?;
+
+    // The lock lasts until this function returns. A command that requests a pause waits for it.
     let lock = File::open(&home.dir)?;
     lock.try_lock()
         .map_err(|_| "CHATTY_DIR: another server is using this folder; give each its own")?;
 
-    let is_first = peers.list.first().is_none_or(|first| *first == peers.address);
-    let backups = serve.backups.as_ref().filter(|folder| !backups_in(folder).is_empty());
-    let mut is_new =
-        folder == Folder::Empty && serve.create != Creation::Never && backups.is_none();
+    let is_first = is_first_server(peers);
+    let folder_with_backups =
+        serve.backups.as_ref().filter(|folder| !backups_in(folder).is_empty());
 
-    let mut is_wanted = serve.create == Creation::AtOnce;
-    let mut settings = Vec::new();
+    // Whether this server agrees to a new cluster, whichever server creates it. It doesn't if it
+    // knows of an earlier cluster, from its own folder, from a backup or from a peer.
+    let mut allows_new_cluster = state == FolderState::Empty
+        && serve.create != Creation::Never
+        && folder_with_backups.is_none();
+    // Whether the operator has asked for a new cluster, by an option or by `chatty-server create`.
+    let mut is_creation_requested = serve.create == Creation::AtOnce;
+
+    let mut initial_settings = Vec::new();
     let mut listener = None;
-    let mut logged = String::new();
+    let mut last_reason = String::new();
     while !pause::is_requested(home) {
-        if let Some(requested) = listener.as_ref().and_then(EmptyListener::requested_creation) {
-            is_wanted = true;
-            settings = requested;
+        if let Some(settings) = listener.as_ref().and_then(EmptyListener::requested_creation) {
+            is_creation_requested = true;
+            initial_settings = settings;
         }
-        let may_create = is_new && is_first && is_wanted;
-        let founder = may_create.then(|| folder_id(home)).transpose()?;
-        let answers = runtime.block_on(peers.ask_all(Caller { founder, ..Caller::default() }));
 
-        // Once a cluster was seen, this server helps to create no other.
-        is_new &= members(&answers).is_empty();
+        // Sending an ID as `founder` asks the peers to agree that this server creates the cluster.
+        let may_create = allows_new_cluster && is_first && is_creation_requested;
+        let founder = if may_create { Some(read_or_create_folder_id(home)?) } else { None };
+        let answers = runtime.block_on(peers.ask_all(Caller { founder, ..Caller::default() }));
+        if !members(&answers).is_empty() {
+            allows_new_cluster = false;
+        }
 
         // Answer as an empty server only while waiting for another one to create the cluster, or
-        // for `chatty-server create`.
-        if !is_new || may_create {
+        // for `chatty-server create`. Dropping the listener frees the server's port.
+        let should_listen = allows_new_cluster && !may_create;
+        if !should_listen {
             listener = None;
         } else if listener.is_none() {
-            let start = EmptyListener::start(
-                serve.address.listen(),
-                serve.preferred_name()?,
-                peers.clone(),
-            );
-            listener = Some(start.map_err(|error| format!("CHATTY_ADDRESS: {error}"))?);
+            listener = Some(start_listener(serve, peers)?);
         }
 
         let candidate = Candidate {
             address: &peers.address,
             may_create,
-            pending: enrol::pending_disk(home)?,
-            replace_after: serve.replace_after,
+            pending_disk: enrol::pending_disk(home)?,
+            replace_after_seconds: serve.replace_after,
         };
 
+        // Return if creating or joining succeeds. Otherwise keep the reason, and try again.
         let reason = match candidate.decide(&answers) {
             // A new container's name can take a while to appear in DNS.
             Decision::Create => match serve.address.resolve() {
-                Ok(_) => return create(serve, home, &settings),
+                Ok(_) => return create_cluster(serve, home, &initial_settings),
                 Err(error) => format!("CHATTY_ADDRESS: {error}"),
             },
             Decision::Wait(reason) => {
-                let awaits_request = is_new && !is_wanted;
-                explain_wait(reason, &answers, backups, awaits_request)
+                let awaits_request = allows_new_cluster && !is_creation_requested;
+                explain_wait(reason, &answers, folder_with_backups, awaits_request)
             }
-            Decision::Join { through, replacing } => match enrol(serve, home, through, replacing) {
-                Ok(()) => return Ok(()),
-                Err(error) => error.to_string(),
-            },
+            Decision::Join { through, replacing } => {
+                match join_cluster(serve, home, through, replacing) {
+                    Ok(()) => return Ok(()),
+                    Err(error) => error.to_string(),
+                }
+            }
         };
 
-        if reason != logged {
+        if reason != last_reason {
             report_waiting(serve, home, &reason)?;
-            logged = reason;
+            last_reason = reason;
         }
         std::thread::sleep(RETRY_INTERVAL);
     }
     Ok(())
 }
 
-/// Reports that the server was removed, and waits until a command wants to work on its folder.
+/// Starts telling callers on the server's port that this server is empty.
+fn start_listener(serve: &Serve, peers: &Peers) -> Outcome<EmptyListener> {
+    let started =
+        EmptyListener::start(serve.address.listen(), serve.preferred_name()?, peers.clone());
+    Ok(started.map_err(|error| format!("CHATTY_ADDRESS: {error}"))?)
+}
+
+/// Reports that the server was removed, in the log and for `chatty health`. It then waits until a
+/// pause is requested.
 fn stay_out(serve: &Serve, home: &Home) -> Outcome {
     let summary = "This server is no longer in the cluster, and stays out. Its messages are kept.";
     let action =
@@ -134,14 +159,19 @@ fn stay_out(serve: &Serve, home: &Home) -> Outcome {
     Ok(())
 }
 
-/// Returns the most helpful explanation of why the server waits, which may be the decision's own
-/// `reason`. `backups` is the backup folder, if it has any backups.
+/// Returns the most helpful explanation of why the server waits, or else the decision's own
+/// `reason`.
+///
+/// `backups` is the backup folder, if it has any backups. `awaits_request` means that the server
+/// would create a cluster, or agree to one, after `chatty-server create`.
 fn explain_wait(
     reason: String,
     answers: &Answers,
     backups: Option<&PathBuf>,
     awaits_request: bool,
 ) -> String {
+    // A wrong secret comes first. The peers' errors are only texts, so it is recognised by their
+    // wording: the secret was retired after a theft, or it differs from this server's.
     for (address, answer) in answers {
         let Err(refusal) = answer else { continue };
         let is_about_secret = refusal.ends_with(HOW_TO_REPLACE_SECRET)
@@ -164,7 +194,7 @@ fn explain_wait(
     if awaits_request { NOT_REQUESTED.to_owned() } else { reason }
 }
 
-/// Logs why the server waits, and records that as a problem in its data folder.
+/// Logs why the server waits, and records the reason in its data folder for `chatty health`.
 fn report_waiting(serve: &Serve, home: &Home, reason: &str) -> Outcome {
     print_err(format!("Waiting: {reason}"));
     let name = serve.preferred_name()?;
@@ -176,16 +206,18 @@ fn report_waiting(serve: &Serve, home: &Home, reason: &str) -> Outcome {
 
 /// Returns a random ID that distinguishes this folder from another one with the same address. It is
 /// stored, so that it survives a restart.
-fn folder_id(home: &Home) -> Outcome<String> {
+fn read_or_create_folder_id(home: &Home) -> Outcome<String> {
     let file = home.data().join("founder-id");
-    let new = random::hex_key()?;
+    let new_id = random::hex_key()?;
     if !files::exists(&file)? {
-        as_owner_of(&home.dir, || files::write(&file, &new, Readable::ByOwner))?;
+        as_owner_of(&home.dir, || files::write(&file, &new_id, Readable::ByOwner))?;
     }
     Ok(files::read(&file)?)
 }
 
-fn create(serve: &Serve, home: &Home, settings: &[SettingChange]) -> Outcome {
+/// Makes the folder the first server of a new cluster. `settings` are saved in a file, from which
+/// the next stage stores them in the running cluster.
+fn create_cluster(serve: &Serve, home: &Home, settings: &[SettingChange]) -> Outcome {
     let Serve { address, options, .. } = serve;
     address.check_free().map_err(|error| format!("CHATTY_ADDRESS: {error}"))?;
     let settings = serde_json::to_string(settings)?;
@@ -205,7 +237,9 @@ fn create(serve: &Serve, home: &Home, settings: &[SettingChange]) -> Outcome {
     Ok(())
 }
 
-fn enrol(
+/// Has the member `through` admit this server, and writes the server's files. `replacing` names an
+/// old member at this address, which is removed first and whose name this server takes.
+fn join_cluster(
     serve: &Serve,
     home: &Home,
     through: &MemberState,
@@ -218,21 +252,21 @@ fn enrol(
     };
 
     // A default name that is already taken is left out, so that the cluster chooses one.
-    let name = Some(serve.preferred_name()?)
-        .filter(|name| serve.name.is_some() || through.view.roster.named(name).is_none());
-    let mut join = Join::at(
-        serve.address.clone(),
-        replacing.clone().or(name),
-        replacing.is_some(),
-        &serve.options,
-    );
+    let preferred_name = serve.preferred_name()?;
+    let is_free = through.view.roster.named(&preferred_name).is_none();
+    let own_name = (serve.name.is_some() || is_free).then_some(preferred_name);
+
+    let replaces = replacing.is_some();
+    let name = replacing.or(own_name);
+    let mut join = Join::at(serve.address.clone(), name, replaces, &serve.options);
     join.site = serve.site.clone();
 
-    // Joining may write a new configuration, so the web options have to be applied again.
+    // Joining may write a new configuration. Without this file, the next stage applies the options
+    // for the web app again.
     files::remove(&home.data().join(HOSTING_FILE))?;
     enrol::enrol(&join, home, &link, &through.view)?;
-    if let Some(id) = &serve.instance {
-        record_instance(&home.data(), id)?;
+    if let Some(instance) = &serve.instance {
+        record_instance(&home.data(), instance)?;
     }
     print_err(format!("Joined the cluster through {}.", through.address));
     Ok(())
