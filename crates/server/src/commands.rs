@@ -1,4 +1,9 @@
-//! The command line, and the commands that run outside a server process.
+//! The command line of `chatty-server`.
+//!
+//! [`cli`] declares all subcommands and dispatches them. `help` lays out `--help`, and `locate`
+//! finds the server that a command is for. Each of the other modules implements one command or a
+//! few related ones. The commands that create a cluster and change its servers are in the crate's
+//! `cluster` module.
 
 pub mod cli;
 mod backups;

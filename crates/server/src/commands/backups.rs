@@ -10,10 +10,13 @@ use chatty_services::system::console::{print_err, print_out};
 
 use crate::cluster::Outcome;
 
-pub(super) fn backup(config: &Path, out: &Path, with_keys: bool) -> Outcome {
-    let config = config::load(config)?;
-    let out = Destination::open(out)?;
-    let summary = backup::backup(&config, &out, with_keys)?;
+/// Backs up the server to the file `out`, or to standard output if that is `-`. With `with_keys`,
+/// the backup includes the cluster's keys.
+pub(super) fn backup(config_file: &Path, out: &Path, with_keys: bool) -> Outcome {
+    let config = config::load(config_file)?;
+    let destination = Destination::open(out)?;
+    let summary = backup::backup(&config, &destination, with_keys)?;
+
     if with_keys {
         print_err(
             "warning: this backup has the keys, so it is worth the whole cluster. Keep it secret, or encrypt it.",
@@ -29,30 +32,39 @@ pub(super) fn backup(config: &Path, out: &Path, with_keys: bool) -> Outcome {
         ));
     }
 
-    let summary =
-        format!("{}: {}, {} bytes", out.name().display(), summary.contents(), summary.bytes);
-    if out.is_standard_output() {
+    let report = format!(
+        "{}: {}, {} bytes",
+        destination.name().display(),
+        summary.contents(),
+        summary.bytes
+    );
+    if destination.is_standard_output() {
         // Standard output carries the backup itself.
-        print_err(summary);
+        print_err(report);
         return Ok(());
     }
-    Ok(print_out(summary)?)
+    Ok(print_out(report)?)
 }
 
-pub(super) fn restore(config: &Path, from: &Path, dir: Option<&Path>) -> Outcome {
-    let config = config::load(config)?;
-    let summary = backup::restore(&config, from, dir)?;
+/// Restores the backup `from` into the empty data folder of a new server. If `cluster_folder` is
+/// given, the server first gets a new identity from the authority in that folder.
+pub(super) fn restore(config_file: &Path, from: &Path, cluster_folder: Option<&Path>) -> Outcome {
+    let config = config::load(config_file)?;
+    let summary = backup::restore(&config, from, cluster_folder)?;
+
+    let source_server = &summary.source.slot;
     Ok(print_out(format!(
-        "{}: restored {} from a backup of {}; start it, and it will fetch the rest \
+        "{}: restored {} from a backup of {source_server}; start it, and it will fetch the rest \
          from the other servers",
         config.name,
-        summary.contents(),
-        summary.source.slot
+        summary.contents()
     ))?)
 }
 
+/// Checks the backup in `file`, or on standard input if that is `-`, and prints what it holds.
 pub(super) fn verify(file: &Path) -> Outcome {
     let summary = if file == Path::new("-") {
+        // The path only names the input in errors.
         backup::verify_from(Path::new("standard input"), std::io::stdin().lock())?
     } else {
         backup::verify(file)?
@@ -64,11 +76,11 @@ pub(super) fn verify(file: &Path) -> Outcome {
         ));
     }
 
-    let keys = if summary.has_keys() { "with" } else { "without" };
+    let source_server = &summary.source.slot;
+    let with_or_without = if summary.has_keys() { "with" } else { "without" };
     Ok(print_out(format!(
-        "The backup is intact: {} from {}, taken on {}, {keys} the keys.",
+        "The backup is intact: {} from {source_server}, taken on {}, {with_or_without} the keys.",
         summary.contents(),
-        summary.source.slot,
         utc_minute(summary.taken_ms)
     ))?)
 }

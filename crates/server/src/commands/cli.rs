@@ -1,7 +1,16 @@
-//! The command line: arguments, output and exit codes.
+//! The entry point of `chatty-server`: parses the command line, runs the command, and chooses the
+//! exit code.
 //!
-//! `Command` declares the subcommands, and its doc comments are their help texts. `execute` passes each one to its
-//! implementation. The short ones are at the end of this file.
+//! `Command` declares the subcommands, and its doc comments are their help texts. Most subcommands
+//! include `OneServer` or `AnyServer`, the options that find a server on this machine. `execute`
+//! passes each subcommand to its implementation.
+//!
+//! The short implementations are at the end of this file. They call one of three modules, and print
+//! the result:
+//!
+//! - `control` sends a request to a running server, over the Unix socket in its data folder.
+//! - `init` manages the folder of a cluster whose certificate authority is kept offline.
+//! - `check` inspects a server's configuration.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -23,7 +32,9 @@ use chatty_services::system::systemd;
 use clap::{Args, CommandFactory as _, Parser, Subcommand};
 
 use crate::cluster::serve::{self, arguments, remote};
-use crate::cluster::{self, Address, adopt, home::NO_SERVER, members, recover, server_name};
+use crate::cluster::{
+    self, Address, Outcome, adopt, home::NO_SERVER, members, recover, server_name,
+};
 use crate::commands::backups;
 use crate::commands::locate::{AnyServer, OneServer};
 use crate::commands::reset_clock;
@@ -31,15 +42,13 @@ use crate::commands::{email, help, settings, sso_setup};
 use crate::run::{self, RunError};
 use crate::up;
 
-/// The exit code of a server that a recovery has excluded. Restarting it is pointless.
-const EXCLUDED: u8 = 4;
+/// The exit code of a server whose cluster was recovered without it. Restarting it is pointless.
+const EXIT_EXCLUDED: u8 = 4;
 /// The exit code for a usage error, which clap uses too.
-const USAGE_ERROR: i32 = 2;
+const EXIT_USAGE: i32 = 2;
 /// The commands whose options can also be given as environment variables.
 const COMMANDS_WITH_VARIABLES: [&str; 3] = ["serve", "create", "scale-down"];
 const SECONDS_PER_DAY: u64 = 86_400;
-
-type CommandResult = Result<(), Box<dyn std::error::Error>>;
 
 /// Set up, run and manage chatty servers.
 ///
@@ -405,6 +414,7 @@ enum Command {
     },
 }
 
+// The options of `init`.
 #[derive(Debug, Args)]
 struct Init {
     /// The cluster's folder; it may exist and hold other files.
@@ -433,7 +443,7 @@ struct Validity {
 }
 
 impl Validity {
-    fn span(&self) -> Duration {
+    fn duration(&self) -> Duration {
         match (self.valid_days, self.valid_seconds) {
             (_, Some(seconds)) => Duration::from_secs(seconds.into()),
             (Some(days), None) => Duration::from_hours(24 * u64::from(days)),
@@ -452,7 +462,8 @@ fn parse_named_address(text: &str) -> Result<(String, String), String> {
     Ok((name.to_owned(), addr.to_owned()))
 }
 
-/// Parses the command line, and the environment variables of a command that has any. Exits after a usage error.
+/// Parses the command line. For the [`COMMANDS_WITH_VARIABLES`], it also reads the environment
+/// variables, unless help is requested. Exits after a usage error.
 fn parse() -> Cli {
     let wants_help = std::env::args_os().any(|argument| argument == "--help" || argument == "-h");
     match command_with_variables() {
@@ -461,7 +472,8 @@ fn parse() -> Cli {
     }
 }
 
-/// The definition of the command that was given, if it is one of [`COMMANDS_WITH_VARIABLES`].
+/// Clap's definition of the subcommand on the command line, if that is one of the
+/// [`COMMANDS_WITH_VARIABLES`].
 fn command_with_variables() -> Option<clap::Command> {
     let name = std::env::args_os().nth(1)?;
     if !COMMANDS_WITH_VARIABLES.iter().any(|known| name == *known) {
@@ -470,7 +482,8 @@ fn command_with_variables() -> Option<clap::Command> {
     Cli::command().find_subcommand(name).cloned()
 }
 
-/// Parses the command line as if the command's environment variables were further flags. Exits after a usage error.
+/// Parses the command line as if the command's environment variables were further flags. Exits
+/// after a usage error, whose message names the variables instead of their flags.
 fn parse_with_variables(command: &clap::Command) -> Cli {
     let parsed = arguments::from_environment(command).and_then(|flags| {
         Cli::try_parse_from(std::env::args_os().chain(flags))
@@ -478,22 +491,26 @@ fn parse_with_variables(command: &clap::Command) -> Cli {
     });
 
     parsed.unwrap_or_else(|error| {
+        // Keep only the error itself, without clap's prefix and the usage text after it.
         let message = error.trim_start_matches("error: ");
         let first_paragraph = message.split("\n\n").next().unwrap_or_default();
         print_err(format!("chatty-server: {first_paragraph}"));
-        std::process::exit(USAGE_ERROR)
+        std::process::exit(EXIT_USAGE)
     })
 }
 
 /// Parses the arguments, runs the command and prints the result.
 pub fn main() -> ExitCode {
     let Err(error) = execute(parse().command) else { return ExitCode::SUCCESS };
-    let line = logging::json_line("ERROR", &error.to_string());
-    print_err(line.unwrap_or_else(|| format!("chatty-server: {error}")));
+
+    // If a server that logs in JSON has failed, its last message must be JSON too.
+    let json_line = logging::json_line("ERROR", &error.to_string());
+    print_err(json_line.unwrap_or_else(|| format!("chatty-server: {error}")));
 
     match error.downcast_ref() {
-        Some(RunError::Excluded) => ExitCode::from(EXCLUDED),
-        // This code keeps systemd from restarting a server whose configuration is wrong.
+        Some(RunError::Excluded) => ExitCode::from(EXIT_EXCLUDED),
+        // Under systemd, which provides the notify socket, this code prevents restarts of a server
+        // whose configuration is wrong.
         Some(RunError::Check(check::CheckError::Config(_)))
             if systemd::notify_socket().is_some() =>
         {
@@ -503,31 +520,39 @@ pub fn main() -> ExitCode {
     }
 }
 
-fn execute(command: Command) -> CommandResult {
+/// Runs a parsed subcommand.
+fn execute(command: Command) -> Outcome {
     match command {
         Command::New(args) => cluster::new::run(&args),
         Command::Join(args) => cluster::join::run(&args),
         Command::Serve(args) => serve::run(args),
         Command::Create(options) => remote::create(&options),
         Command::ScaleDown { addresses, remote } => remote::scale_down(&remote, &addresses),
-        Command::Status { ready, server } => cluster::lifecycle::status(&server.config()?, ready),
-        Command::Start { server } => cluster::lifecycle::start(&server.config()?),
-        Command::Restart { server, limit, force } => {
-            cluster::lifecycle::restart(&server.config()?, Duration::from_secs(limit.into()), force)
+        Command::Status { ready, server } => {
+            cluster::lifecycle::status(&server.config_file()?, ready)
         }
-        Command::Stop { server } => cluster::lifecycle::stop(&server.config()?),
-        Command::Invite { revoke, server } => members::invite(&server.first()?, revoke),
+        Command::Start { server } => cluster::lifecycle::start(&server.config_file()?),
+        Command::Restart { server, limit, force } => cluster::lifecycle::restart(
+            &server.config_file()?,
+            Duration::from_secs(limit.into()),
+            force,
+        ),
+        Command::Stop { server } => cluster::lifecycle::stop(&server.config_file()?),
+        Command::Invite { revoke, server } => members::invite(&server.first_running()?, revoke),
         Command::Remove { name, server } => members::remove(&server.running()?, &name),
         Command::SetSite { name, site, voter, server } => {
-            members::set_site(&server.first()?, name, site, voter)
+            members::set_site(&server.first_running()?, name, site, voter)
         }
         Command::SetAddress { name, address, clients: true, server } => {
-            let summary = members::set_client_address(&server.first()?, name, address.to_string())?;
+            let summary =
+                members::set_client_address(&server.first_running()?, name, address.to_string())?;
             Ok(print_out(summary)?)
         }
-        Command::SetAddress { name, address, server, .. } => {
+        Command::SetAddress { name, address, clients: false, server } => {
             members::set_address(&server.running()?, &name, &address)
         }
+        // `--confirm` is for a server whose certificate has expired. It takes the code that `adopt`
+        // printed on the machine with the cluster's folder.
         Command::Adopt { options, server } => match (options.confirm, server.cluster_folder()) {
             (Some(code), _) => adopt::confirm(&server.running()?, code),
             (None, Some(dir)) => adopt::run(dir, &options),
@@ -536,38 +561,40 @@ fn execute(command: Command) -> CommandResult {
         Command::Recover { options, server } => match &options.from {
             Some(backup) if options.drill => cluster::drill::run(backup, server.folder(), &options),
             Some(backup) => cluster::restore::run(backup, server.folder(), &options),
-            None if options.new_keys => recover::from_folder(&server.configs(), &options),
-            None => recover::without_lost(&server.first()?, &options),
+            None if options.new_keys => recover::from_folder(&server.config_files(), &options),
+            None => recover::without_lost(&server.first_running()?, &options),
         },
         Command::Config(command) => settings::run(command),
         Command::Sso(command) => sso_setup::run(command),
         Command::Email(command) => email::run(command),
-        Command::Init(args) => init(args),
+        Command::Init(args) => init_cluster(args),
         Command::Reissue { dir, name } => reissue(&dir, &name),
-        Command::Renew { dir, validity, names } => renew(&dir, &names, validity.span()),
-        Command::Reload { server } => reload(&server.config()?),
+        Command::Renew { dir, validity, names } => renew(&dir, &names, validity.duration()),
+        Command::Reload { server } => reload(&server.config_file()?),
         Command::Drain { server, limit, force } => {
             let on_timeout = if force { OnTimeout::Stop } else { OnTimeout::Resume };
-            drain(&server.config()?, Duration::from_secs(limit.into()), on_timeout)
+            drain(&server.config_file()?, Duration::from_secs(limit.into()), on_timeout)
         }
         Command::Backup { server, out, with_keys } => {
-            backups::backup(&server.config()?, &out, with_keys)
+            backups::backup(&server.config_file()?, &out, with_keys)
         }
         Command::VerifyBackup { file } => backups::verify(&file),
-        Command::Import { options, server } => crate::import::run(&options, &server.first()?),
+        Command::Import { options, server } => {
+            crate::import::run(&options, &server.first_running()?)
+        }
         Command::Export { folder, server } => {
-            let summary = chatty_services::export::export(&server.first()?, &folder)?;
+            let summary = chatty_services::export::export(&server.first_running()?, &folder)?;
             Ok(print_out(format!("exported to {}: {summary}", folder.display()))?)
         }
         Command::Purge { server } => purge(&server),
         Command::Restore { from, config, dir } => backups::restore(&config, &from, dir.as_deref()),
-        Command::ResetClock { server } => reset_clock(&server.config()?),
-        Command::Check { server } => check(&server.config()?),
-        Command::Run { server } => run(&server.config()?),
-        Command::Live { server } => live(&server.config()?),
-        Command::Owner { server } => owner(&server),
-        Command::ResetPassword { nick, server } => reset_password(&nick, &server),
-        Command::Url { server } => url(&server),
+        Command::ResetClock { server } => reset_clock(&server.config_file()?),
+        Command::Check { server } => check_config(&server.config_file()?),
+        Command::Run { server } => run_server(&server.config_file()?),
+        Command::Live { server } => print_live_link(&server.config_file()?),
+        Command::Owner { server } => print_owner_link(&server),
+        Command::ResetPassword { nick, server } => print_reset_link(&nick, &server),
+        Command::Url { server } => print_url(&server),
         Command::ConfirmDate { server } => confirm_date(&server),
         Command::Up { dir, add: true, .. } => up::members::add(dir.as_deref()),
         Command::Up { dir, remove: Some(name), .. } => up::members::remove(dir.as_deref(), &name),
@@ -579,33 +606,38 @@ fn execute(command: Command) -> CommandResult {
     }
 }
 
-fn init(args: Init) -> CommandResult {
-    let Init { dir, servers, base_port, server } = args;
-    let cluster = init::init(&dir, &ClusterSpec { count: servers, base_port, named: server })?;
+fn init_cluster(args: Init) -> Outcome {
+    let Init { dir, servers: count, base_port, server: named } = args;
+    let cluster = init::init(&dir, &ClusterSpec { count, base_port, named })?;
 
     let mut summary = String::new();
     for server in &cluster.servers {
         let config = cluster.layout.server(&server.name).config();
         summary += &format!("{} at {}: {}\n", server.name, server.addr, config.display());
     }
-    let printed = print_out(summary + &cluster.url());
+    let print_result = print_out(summary + &cluster.url());
 
     // This goes to standard error, because scripts expect the URL as the last line of standard
     // output.
     let program = std::env::args_os().next().unwrap_or_else(|| "chatty-server".into());
     print_err(format!("\n{}", init::next_steps(&cluster, Path::new(&program))));
 
-    // The link is secret, and piped standard output may be stored somewhere.
+    // The owner's link goes to standard error too. It is secret, and piped standard output may be
+    // stored somewhere.
     cluster.print_owner_link(&mut std::io::stderr());
-    // Report a write error only now, because the link is printed just once.
-    Ok(printed?)
+
+    // A failure to print the summary is only reported now. Returning earlier would lose the owner's
+    // link, which is printed just once.
+    Ok(print_result?)
 }
 
-fn url(server: &AnyServer) -> CommandResult {
+/// Prints the cluster's URL, from the cluster's folder if `--dir` names one, and otherwise from a
+/// server's files.
+fn print_url(server: &AnyServer) -> Outcome {
     let url = match server.cluster_folder() {
         Some(dir) => init::open(dir)?.url(),
         None => {
-            let files = server.configs();
+            let files = server.config_files();
             let config = config::load(files.first().ok_or(NO_SERVER)?)?;
             members::url(&config)?
         }
@@ -613,7 +645,8 @@ fn url(server: &AnyServer) -> CommandResult {
     Ok(print_out(url)?)
 }
 
-fn reissue(dir: &Path, name: &str) -> CommandResult {
+/// Gives the server `name` a new identity, and prints its new disk ID and certificate number.
+fn reissue(dir: &Path, name: &str) -> Outcome {
     let identity = init::reissue(dir, name)?;
     Ok(print_out(format!(
         "{name} is {} now, certificate {}",
@@ -621,8 +654,10 @@ fn reissue(dir: &Path, name: &str) -> CommandResult {
     ))?)
 }
 
-fn check(config: &Path) -> CommandResult {
-    let (config, credentials) = check::check(config)?;
+/// Fails if the server would not start. Otherwise it prints how long the certificate lasts, and any
+/// warnings.
+fn check_config(config_file: &Path) -> Outcome {
+    let (config, credentials) = check::check(config_file)?;
     let remaining = credentials.validity.remaining(std::time::SystemTime::now());
     let validity = match remaining.as_secs() / SECONDS_PER_DAY {
         NEVER_EXPIRES_DAYS.. => "does not expire".to_owned(),
@@ -630,15 +665,16 @@ fn check(config: &Path) -> CommandResult {
     };
     print_out(format!("{}: good; its certificate {validity}", config.name))?;
 
-    let keys = config::FileKeys::read(&config);
-    let overridden = keys.overridden(&stored_settings::read(&config));
-    let warnings = [overridden, keys.suspicious_sizes(), check::warnings(&config)].concat();
+    // Warn of keys in `server.toml` that a cluster setting overrides, and of sizes without a unit.
+    let file_keys = config::FileKeys::read(&config);
+    let overridden = file_keys.overridden(&stored_settings::read(&config));
+    let warnings = [overridden, file_keys.suspicious_sizes(), check::warnings(&config)].concat();
     for warning in warnings {
         print_out(format!("{}: {warning}", config.name))?;
     }
 
-    for web_problem in check::web_problems(&config) {
-        print_out(format!("{}: web app: {web_problem}", config.name))?;
+    for problem in check::web_problems(&config) {
+        print_out(format!("{}: web app: {problem}", config.name))?;
     }
     for problem in check::irc_problems(&config) {
         print_out(format!("{}: IRC: {problem}", config.name))?;
@@ -646,12 +682,12 @@ fn check(config: &Path) -> CommandResult {
     Ok(())
 }
 
-fn reset_clock(config: &Path) -> CommandResult {
-    let config = config::load(config)?;
+fn reset_clock(config_file: &Path) -> Outcome {
+    let config = config::load(config_file)?;
     let saved_ms = reset_clock::reset(&config)?;
 
-    let lead_ms = saved_ms.saturating_sub(unix_ms(std::time::SystemTime::now()));
-    let comparison = match lead_ms / 1000 {
+    let ahead_ms = saved_ms.saturating_sub(unix_ms(std::time::SystemTime::now()));
+    let comparison = match ahead_ms / 1000 {
         0 => "was not ahead of".to_owned(),
         seconds => format!("was {seconds} s ahead of"),
     };
@@ -661,38 +697,41 @@ fn reset_clock(config: &Path) -> CommandResult {
     ))?)
 }
 
-fn confirm_date(server: &AnyServer) -> CommandResult {
-    let summary = control::confirm_date(&server.first()?)?;
+fn confirm_date(server: &AnyServer) -> Outcome {
+    let summary = control::confirm_date(&server.first_running()?)?;
     Ok(print_out(summary)?)
 }
 
-fn live(config: &Path) -> CommandResult {
-    let link = control::live_link(&config::load(config)?)?;
+fn print_live_link(config_file: &Path) -> Outcome {
+    let link = control::live_link(&config::load(config_file)?)?;
     Ok(print_out(link)?)
 }
 
-fn owner(server: &AnyServer) -> CommandResult {
-    print_out(control::owner_link(&server.first()?, |line| print_err(line))?)?;
+fn print_owner_link(server: &AnyServer) -> Outcome {
+    print_out(control::owner_link(&server.first_running()?, |line| print_err(line))?)?;
     print_err("It works once, for a day: run `chatty own` and paste it.");
     Ok(())
 }
 
-fn reset_password(nick: &str, server: &AnyServer) -> CommandResult {
-    print_out(control::reset_link(&server.first()?, nick)?)?;
+fn print_reset_link(nick: &str, server: &AnyServer) -> Outcome {
+    print_out(control::reset_link(&server.first_running()?, nick)?)?;
     print_err(
         "It works once, for a day: open it in a browser, or run `chatty accept` and paste it.",
     );
     Ok(())
 }
 
-fn run(config: &Path) -> CommandResult {
-    run::from_file(config).map_err(|error| match error {
+/// Runs a server in this process until it stops.
+fn run_server(config_file: &Path) -> Outcome {
+    run::from_file(config_file).map_err(|error| match error {
+        // The process executes itself again, because starting repairs a damaged database. `restart`
+        // only returns if it gives up.
         RunError::Damaged(reason) => restart::restart(reason).into(),
         error => error.into(),
     })
 }
 
-fn renew(dir: &Path, names: &[String], validity: Duration) -> CommandResult {
+fn renew(dir: &Path, names: &[String], validity: Duration) -> Outcome {
     for identity in init::renew(dir, names, validity)? {
         let file = init::Layout::of(dir).server(&identity.slot).cert();
         print_out(format!("{}: a new certificate is in {}", identity.slot, file.display()))?;
@@ -700,13 +739,13 @@ fn renew(dir: &Path, names: &[String], validity: Duration) -> CommandResult {
     Ok(())
 }
 
-fn reload(config: &Path) -> CommandResult {
-    let config = config::load(config)?;
+fn reload(config_file: &Path) -> Outcome {
+    let config = config::load(config_file)?;
     Ok(print_out(format!("{}: {}", config.name, control::reload(&config)?))?)
 }
 
-fn drain(config: &Path, limit: Duration, on_timeout: OnTimeout) -> CommandResult {
-    let config = config::load(config)?;
+fn drain(config_file: &Path, limit: Duration, on_timeout: OnTimeout) -> Outcome {
+    let config = config::load(config_file)?;
     let summary = control::drain(&config, limit, on_timeout, |line| {
         // The drain continues if progress cannot be printed; the final line reports the outcome.
         let _ = print_out(format!("{}: {line}", config.name));
@@ -714,8 +753,8 @@ fn drain(config: &Path, limit: Duration, on_timeout: OnTimeout) -> CommandResult
     Ok(print_out(format!("{}: stopped: {summary}", config.name))?)
 }
 
-fn purge(server: &AnyServer) -> CommandResult {
-    let config = server.first().map_err(|error| {
+fn purge(server: &AnyServer) -> Outcome {
+    let config = server.first_running().map_err(|error| {
         format!(
             "{error}\nOnly a running server can purge its files. Start it, then run this again."
         )
@@ -740,17 +779,19 @@ mod tests {
         let mut program = super::Cli::command();
         program.build();
         let about = program.get_long_about().unwrap();
-        let names =
-            super::help::GROUPS.iter().flat_map(|(_, commands)| *commands).map(|(name, _)| *name);
-        let all =
+        let grouped = super::help::GROUPS.iter().flat_map(|(_heading, commands)| *commands);
+        let grouped_names = grouped.map(|(name, _summary)| *name);
+        let declared_names =
             program.get_subcommands().map(clap::Command::get_name).filter(|name| *name != "help");
         assert_eq!(
-            names.clone().collect::<BTreeSet<_>>(),
-            all.collect(),
-            "each command is in a group"
+            grouped_names.clone().collect::<BTreeSet<_>>(),
+            declared_names.collect(),
+            "the groups in --help must list exactly the declared commands"
         );
-        let commands =
-            command_line::commands(names.map(|name| program.find_subcommand(name).unwrap()));
+
+        let commands = command_line::commands(
+            grouped_names.map(|name| program.find_subcommand(name).unwrap()),
+        );
         assert_current("server-commands.md", "commands", format!("{about}\n\n{commands}"));
     }
 }

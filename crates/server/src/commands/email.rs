@@ -1,4 +1,8 @@
-//! `chatty-server email`.
+//! `chatty-server email`: sets up, tests or switches off the sending of email through an SMTP
+//! server.
+//!
+//! This file only turns the arguments into a request, a `control::EmailCommand`. A running server
+//! on this machine executes the request, and saves the settings for the whole cluster.
 
 use std::path::PathBuf;
 
@@ -10,7 +14,7 @@ use chatty_services::system::console::print_out;
 use clap::{Args, Subcommand};
 
 use super::locate::AnyServer;
-use super::sso_setup::{read_certificates, read_file, read_secret};
+use super::sso_setup::{read_certificates, read_if_given, read_secret};
 use crate::cluster::Outcome;
 
 #[derive(Debug, Subcommand)]
@@ -62,29 +66,31 @@ pub(super) struct SetupOptions {
 }
 
 pub(super) fn run(command: EmailCommand) -> Outcome {
-    let (server, command) = match command {
+    let (server, request) = match command {
         EmailCommand::Setup { options, server } => (server, options.into_request()?),
         EmailCommand::Test { address, server } => {
             (server, control::EmailCommand::Test { to: address })
         }
         EmailCommand::Off { server } => (server, control::EmailCommand::Off),
     };
-    Ok(print_out(control::email(&server.first()?, command)?)?)
+    Ok(print_out(control::email(&server.first_running()?, request)?)?)
 }
 
 impl SetupOptions {
+    /// Builds the request, and reads the files that the options name. An option that was left out
+    /// unsets its setting.
     fn into_request(self) -> Outcome<control::EmailCommand> {
         let values = [
             (EMAIL_HOST, Some(self.host)),
             (EMAIL_FROM, Some(self.from)),
             (EMAIL_USER, self.user),
             (EMAIL_SECURITY, self.security),
-            (EMAIL_CA, read_file(self.ca_file, read_certificates)?),
+            (EMAIL_CA, read_if_given(self.ca_file, read_certificates)?),
         ];
 
         let changes =
             values.map(|(setting, value)| SettingChange { key: setting.key.into(), value });
-        let password = read_file(self.password_file, |file| read_secret(file, "password"))?;
+        let password = read_if_given(self.password_file, |file| read_secret(file, "password"))?;
         Ok(control::EmailCommand::Setup {
             changes: changes.into(),
             password,

@@ -3,7 +3,8 @@
 
 use clap::builder::Styles;
 
-/// Each heading with its commands and their summaries, in display order.
+/// The groups of commands, in display order. Each is `(heading, commands)`, and each command is
+/// `(name, summary)`. A test in `cli.rs` checks that no command is missing.
 pub(super) const GROUPS: &[(&str, &[(&str, &str)])] = &[
     (
         "Everyday",
@@ -77,6 +78,7 @@ pub(super) const GROUPS: &[(&str, &[(&str, &str)])] = &[
 
 /// Builds the help template for clap, which fills in placeholders such as `{usage}`.
 pub(super) fn template() -> String {
+    // Formatting a style as `{style}` switches it on, and `{style:#}` switches it off again.
     let styles = Styles::default();
     let header = styles.get_header();
     let literal = styles.get_literal();
@@ -89,9 +91,9 @@ pub(super) fn template() -> String {
         }
     }
 
+    // Doubled braces become the single ones of clap's placeholders.
     format!(
-        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{}\n{header}Options:{header:#}\n{{options}}\n\n\
-         Run `chatty-server help COMMAND` for details on a command, and `chatty health` if something is wrong.",
-        groups
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{groups}\n{header}Options:{header:#}\n{{options}}\n\n\
+         Run `chatty-server help COMMAND` for details on a command, and `chatty health` if something is wrong."
     )
 }

@@ -1,4 +1,9 @@
-//! The options that say which server on this machine a command is for.
+//! The options `--config` and `--dir`, which say which server on this machine a command is for.
+//!
+//! A machine usually has one server, which is found in its default folder without either option.
+//! But a folder can also hold a whole cluster, as after `chatty-server up`. A command with
+//! [`OneServer`], such as `stop`, then makes the operator choose. A command with [`AnyServer`],
+//! such as `invite`, takes any server that is running.
 
 use std::path::{Path, PathBuf};
 
@@ -21,28 +26,32 @@ pub(super) struct OneServer {
 }
 
 impl OneServer {
-    /// Its configuration file.
-    pub(super) fn config(self) -> Outcome<PathBuf> {
-        if let Some(dir) = self.dir.as_ref().filter(|_| self.config.is_none())
-            && let [first, _, ..] = &home::configs_in(dir)[..]
-        {
-            return Err(format!(
-                "{} has several servers; choose one, as in --config {}",
-                dir.display(),
-                first.display()
-            )
-            .into());
-        }
-        if let Some(file) = self.config.or(self.dir.map(|dir| dir.join("server.toml"))) {
+    /// Returns the path of the server's configuration file. It fails if several servers match, or
+    /// if no option was given and the default folders have no server.
+    pub(super) fn config_file(self) -> Outcome<PathBuf> {
+        if let Some(file) = self.config {
             return Ok(file);
+        }
+
+        if let Some(dir) = self.dir {
+            let files = home::configs_in(&dir);
+            if files.len() > 1 {
+                return Err(format!(
+                    "{} has several servers; choose one, as in --config {}",
+                    dir.display(),
+                    files[0].display()
+                )
+                .into());
+            }
+            return Ok(dir.join("server.toml"));
         }
 
         let found: Vec<PathBuf> =
             home::usual_folders().iter().flat_map(|dir| home::configs_in(dir)).collect();
-        match <[PathBuf; 1]>::try_from(found) {
-            Ok([file]) => Ok(file),
-            Err(found) if found.is_empty() => Err(NO_SERVER.into()),
-            Err(_) => Err("this machine has several servers; choose one with --config".into()),
+        match found.as_slice() {
+            [] => Err(NO_SERVER.into()),
+            [file] => Ok(file.clone()),
+            _ => Err("this machine has several servers; choose one with --config".into()),
         }
     }
 }
@@ -59,34 +68,37 @@ pub(super) struct AnyServer {
 }
 
 impl AnyServer {
-    /// The configuration files in the first folder that has any.
-    pub(super) fn configs(&self) -> Vec<PathBuf> {
+    /// Returns the servers' configuration files: that of `--config`, or those in `--dir`. Without
+    /// either option, they are those in the first default folder that has any.
+    pub(super) fn config_files(&self) -> Vec<PathBuf> {
         let folders = match (&self.config, &self.dir) {
             (Some(file), _) => return vec![file.clone()],
             (None, Some(dir)) => vec![dir.clone()],
+            // The default folders are those of `new`, and then that of `up`.
             (None, None) => home::usual_folders().into_iter().chain(up::folder(None)).collect(),
         };
-        let mut found = folders.iter().map(|dir| home::configs_in(dir));
-        found.find(|files| !files.is_empty()).unwrap_or_default()
+        let mut files_by_folder = folders.iter().map(|dir| home::configs_in(dir));
+        files_by_folder.find(|files| !files.is_empty()).unwrap_or_default()
     }
 
-    /// The folder that `--dir` names, unless it is a single server's.
+    /// The folder that `--dir` names, taken as that of a whole cluster. `None` if the option is
+    /// missing, or names a single server's folder.
     pub(super) fn cluster_folder(&self) -> Option<&Path> {
         self.dir.as_deref().filter(|dir| !dir.join("server.toml").exists())
     }
 
-    /// The folder that `--dir` names, or that of `--config`.
+    /// The folder that `--dir` names, or else the one that contains the file of `--config`.
     pub(super) fn folder(&self) -> Option<&Path> {
         self.dir.as_deref().or_else(|| self.config.as_deref()?.parent())
     }
 
-    /// The servers that are running. There is at least one.
+    /// The configurations of the servers that are running. It is an error if none is.
     pub(super) fn running(&self) -> Outcome<Vec<Config>> {
-        home::running(&self.configs())
+        home::running(&self.config_files())
     }
 
-    /// One of the servers that are running.
-    pub(super) fn first(&self) -> Outcome<Config> {
+    /// The configuration of the first server that is running.
+    pub(super) fn first_running(&self) -> Outcome<Config> {
         Ok(self.running()?.into_iter().next().ok_or(NO_SERVER)?)
     }
 }

@@ -58,7 +58,7 @@ pub(super) struct Target {
 pub(super) fn run(command: ConfigCommand) -> Outcome {
     match command {
         ConfigCommand::List { json, server } => {
-            for row in rows(&server)? {
+            for row in fetch_rows(&server)? {
                 let line = if json {
                     serde_json::to_string(&row)?
                 } else {
@@ -71,7 +71,7 @@ pub(super) fn run(command: ConfigCommand) -> Outcome {
         ConfigCommand::Get { key, server } => {
             // Reject an unknown key first, so that a missing row can only mean an older server.
             Setting::named(&key)?;
-            let row = rows(&server)?.into_iter().find(|row| row.key == key);
+            let row = fetch_rows(&server)?.into_iter().find(|row| row.key == key);
             let row = row.ok_or("the running server is too old for that setting; restart it")?;
             Ok(print_out(row.value)?)
         }
@@ -80,27 +80,36 @@ pub(super) fn run(command: ConfigCommand) -> Outcome {
     }
 }
 
-fn rows(server: &AnyServer) -> Outcome<Vec<SettingRow>> {
-    let json = control::settings(&server.first()?, SettingsCommand::List)?;
+/// Asks a running server for one row per setting, with its value and where that comes from.
+fn fetch_rows(server: &AnyServer) -> Outcome<Vec<SettingRow>> {
+    let json = control::settings(&server.first_running()?, SettingsCommand::List)?;
     Ok(serde_json::from_str(&json)?)
 }
 
-/// Sets the value, or unsets it if it is `None`. If the server warns about the change, the operator
-/// has to confirm it.
-fn change(target: Target, mut value: Option<String>) -> Outcome {
+/// Sets the target's value, or unsets it if `argument` is `None`. If the server warns about the
+/// change, the operator has to confirm it.
+fn change(target: Target, argument: Option<String>) -> Outcome {
     let setting = Setting::named(&target.key)?;
-    if setting.key == PUSH_CA.key
-        && let Some(file) = &value
-    {
-        let roots = read_certificates(file.as_ref()).map_err(|error| format!("{file}: {error}"))?;
-        value = Some(roots);
-    } else if value.is_some() && matches!(setting.kind, Kind::Secret | Kind::Certificates) {
-        let is_email = setting.key.starts_with("email.");
-        let command =
-            if is_email { "`chatty-server email setup`".into() } else { setting.kind.expected() };
-        return Err(format!("{}: use {command}", setting.key).into());
-    }
+    let value = match argument {
+        None => None,
+        // For `push.ca`, the argument is not the value, but a file with the certificates.
+        Some(file) if setting.key == PUSH_CA.key => {
+            Some(read_certificates(file.as_ref()).map_err(|error| format!("{file}: {error}"))?)
+        }
+        // Secrets and the other certificates have their own commands, which the error names.
+        Some(_) if matches!(setting.kind, Kind::Secret | Kind::Certificates) => {
+            let is_email = setting.key.starts_with("email.");
+            let command = if is_email {
+                "`chatty-server email setup`".into()
+            } else {
+                setting.kind.expected()
+            };
+            return Err(format!("{}: use {command}", setting.key).into());
+        }
+        Some(value) => Some(value),
+    };
 
+    // Warn of a size that seems to lack its unit.
     if matches!(setting.kind, Kind::Size(_))
         && let Some(value) = &value
         && let Some(warning) = size_warning(setting.key, value)
@@ -112,7 +121,9 @@ fn change(target: Target, mut value: Option<String>) -> Outcome {
         key: target.key,
         value: value.map(|value| setting.parse(&value)).transpose()?,
     };
-    let config = target.server.first()?;
+    let config = target.server.first_running()?;
+
+    // A preview changes nothing. Its reply is empty unless the change needs confirmation.
     let warning = control::settings(&config, SettingsCommand::Preview(change.clone()))?;
     if !warning.is_empty() && !target.yes {
         if !io::stdin().is_terminal() {

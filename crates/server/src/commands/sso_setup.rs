@@ -1,5 +1,10 @@
-//! `chatty-server sso`: sets up and tests single sign-on with an OpenID Connect provider. Other
-//! commands also use this file's functions that read secrets and certificates.
+//! `chatty-server sso`: sets up and tests single sign-on with an OpenID Connect provider.
+//!
+//! This file only turns the arguments into changes of cluster settings. A running server on this
+//! machine tests them against the provider, and saves them for the whole cluster.
+//!
+//! The `email` and `config` commands also use this file's functions that read secrets and
+//! certificates.
 
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Read};
@@ -83,14 +88,23 @@ pub(super) struct SetupOptions {
 
 pub(super) fn run(command: SsoCommand) -> Outcome {
     let (config, setup) = match command {
-        SsoCommand::Setup { options, server } => (server.first()?, Some(options.into_request()?)),
-        SsoCommand::Check { server } => (server.first()?, None),
+        SsoCommand::Setup { options, server } => {
+            (server.first_running()?, Some(options.into_request()?))
+        }
+        SsoCommand::Check { server } => (server.first_running()?, None),
     };
-    let response = control::sso(&config, setup, |line| drop(print_out(line)))?;
+
+    // Without a setup, the server only tests its current settings.
+    let response = control::sso(&config, setup, |progress| {
+        // The command continues if progress cannot be printed.
+        let _ = print_out(progress);
+    })?;
     Ok(print_out(response)?)
 }
 
 impl SetupOptions {
+    /// Builds the request, and reads the files that the options name. An option that was left out
+    /// keeps its current value, except for the rules on who is admitted.
     fn into_request(self) -> Outcome<SsoSetup> {
         let mut values = vec![
             (SSO_ISSUER, self.issuer),
@@ -98,7 +112,7 @@ impl SetupOptions {
             (SSO_ADMIN_GROUP, self.admin_group),
             (SSO_GROUPS_CLAIM, self.groups_claim),
             (SSO_NAME, self.name),
-            (SSO_CA, read_file(self.ca_file, read_certificates)?),
+            (SSO_CA, read_if_given(self.ca_file, read_certificates)?),
         ];
         values.retain(|(_, value)| value.is_some());
 
@@ -115,7 +129,7 @@ impl SetupOptions {
         let changes = values
             .into_iter()
             .map(|(setting, value)| SettingChange { key: setting.key.into(), value });
-        let secret = read_file(self.secret_file, |file| read_secret(file, "client secret"))?;
+        let secret = read_if_given(self.secret_file, |file| read_secret(file, "client secret"))?;
         Ok(SsoSetup { changes: changes.collect(), secret, is_forced: self.force })
     }
 }
@@ -129,8 +143,9 @@ fn comma_list(items: &[String]) -> Option<String> {
     Some(escaped.join(","))
 }
 
-/// Reads the file that an option names, if it was given. Errors start with the file's path.
-pub(super) fn read_file<T>(
+/// Calls `read` on the file that an option names, or returns `None` if the option was not given.
+/// Errors start with the file's path.
+pub(super) fn read_if_given<T>(
     file: Option<PathBuf>,
     read: fn(&Path) -> Outcome<T>,
 ) -> Outcome<Option<T>> {
@@ -149,15 +164,18 @@ pub(super) fn read_secret(file: &Path, what: &str) -> Outcome<Secret> {
 
     let input: Box<dyn Read> =
         if is_stdin { Box::new(io::stdin()) } else { Box::new(File::open(file)?) };
+
+    // Read one byte more than the limit, so that a longer secret is refused instead of cut short.
     let mut line = String::new();
     BufReader::new(input.take(SECRET_BYTES_MAX as u64 + 1)).read_line(&mut line)?;
-    if !(1..=SECRET_BYTES_MAX).contains(&line.trim().len()) {
+    let secret = line.trim();
+    if secret.is_empty() || secret.len() > SECRET_BYTES_MAX {
         return Err(format!(
             "its first line must be the {what}, of at most {SECRET_BYTES_MAX} bytes"
         )
         .into());
     }
-    Ok(Secret::new(line.trim()))
+    Ok(Secret::new(secret))
 }
 
 /// Reads a PEM file's root certificates as the value of a setting: in Base64, separated by commas.
@@ -170,6 +188,8 @@ pub(super) fn read_certificates(file: &Path) -> Outcome<String> {
         RootCertStore::empty().add(certificate)?;
     }
 
+    // All settings for certificates have the same kind as `SSO_CA`, so this check suits every
+    // caller.
     let value = SSO_CA.kind.normalize(&encoded.join(","));
     Ok(value.ok_or("it must hold one or two root certificates in PEM format")?)
 }
