@@ -1,17 +1,21 @@
 //! `chatty-server import`: adds the history of another chat to a running cluster.
 //!
-//! The command reads the archive, so that the server never parses one, and sends it over the control
-//! socket in bounded batches.
+//! The *archive* is the export of that chat, as `chatty_archive` reads it. The command parses the
+//! archive itself, so that the server never has to. It sends the contents in bounded batches over
+//! the server's control socket, a Unix socket in the data folder.
 //!
-//! - `command`: the command's steps and its progress bar
-//! - `connection`: its connection to the server
+//! - `command`: the arguments, the order of the steps, and sending the rooms
+//! - `connection`: the connection to the server
+//! - `users`: sending the users and their profiles
 //! - `messages`: sending the messages and their files
 //! - `state`: sending pins, archived rooms and custom emoji
-//! - `threads`: finding what replies refer to
-//! - `convert`: turning the archive's records into the core's messages
+//! - `threads`: finding the messages that replies refer to
+//! - `convert`: turning the archive's records into chatty's messages
+//! - `content`: converting polls, forwards, calls and link previews
+//! - `links`: pointing links between messages at the imported copies
 //! - `attachments`: reading and checking the archive's files
 //! - `download`: fetching the files that Slack's export links to
-//! - `summary`: what the command reports
+//! - `summary`: the report that the command prints
 
 mod attachments;
 mod command;

@@ -1,4 +1,12 @@
-//! Reads the files of an archive: once to check and describe each, and once more to upload it.
+//! Reads the files that are attached to the messages of an archive (another chat's export).
+//!
+//! The archive has a *record* for each file, with its name, its size and perhaps its hash. Each
+//! file is read twice. [`CheckedFile::read`] checks it against the record, and builds the
+//! [`Attachment`] that describes it in its message. Once the server has that message,
+//! [`CheckedFile::upload`] sends the contents.
+//!
+//! Files are hashed and uploaded in *pieces* of [`PIECE_BYTES`]. The last piece may be shorter, and
+//! an empty file has one empty piece.
 
 use std::io::{self, Read};
 
@@ -11,24 +19,29 @@ use chatty_core::types::file::{
 
 /// A file whose bytes match its record.
 pub(super) struct CheckedFile {
+    /// The description that the file's message stores.
     pub(super) attachment: Attachment,
+    /// The file's path within the archive.
     path: String,
+    /// The hash of each piece.
     hashes: PieceHashes,
+    /// The bytes of the thumbnail, if the attachment has one.
     thumbnail: Option<Vec<u8>>,
 }
 
 impl CheckedFile {
-    /// Hashes the file at `path`. An image gets a thumbnail unless the archive has a usable one.
+    /// Reads the archive's file at `path`, and checks it against its record, `file`. An image gets
+    /// a thumbnail unless the archive has a usable one.
     ///
     /// # Errors
-    /// What is wrong with the file.
+    /// The file is too large, is unreadable, or doesn't match its record. The text says which.
     pub(super) fn read(archive: &Archive, file: &record::File, path: &str) -> Result<Self, String> {
         if file.size > FILE_BYTES_MAX {
             return Err("files can't be larger than 8 GiB".into());
         }
 
-        let (hashes, head) = hash_pieces(archive, path, file.size)?;
-        let mut attachment = Attachment::new(&file.name, file.size, &head, &hashes);
+        let (hashes, first_bytes) = hash_pieces(archive, path, file.size)?;
+        let mut attachment = Attachment::new(&file.name, file.size, &first_bytes, &hashes);
 
         // Prefer the record's media type if it is valid, because the first bytes don't tell a voice
         // message from a video.
@@ -39,16 +52,19 @@ impl CheckedFile {
             }
         }
 
-        let found = blake3::Hash::from_bytes(attachment.hash).to_hex();
-        if file.hash.as_ref().is_some_and(|hash| !hash.eq_ignore_ascii_case(&found)) {
+        let actual_hash = blake3::Hash::from_bytes(attachment.hash).to_hex();
+        if file.hash.as_ref().is_some_and(|hash| !hash.eq_ignore_ascii_case(&actual_hash)) {
             return Err(format!("{path} doesn't match its hash"));
         }
 
-        let size = file.width.zip(file.height).filter(|(width, height)| *width > 0 && *height > 0);
-        attachment.dimensions = size.map(|(width, height)| Dimensions { width, height });
+        let dimensions =
+            file.width.zip(file.height).filter(|(width, height)| *width > 0 && *height > 0);
+        attachment.dimensions = dimensions.map(|(width, height)| Dimensions { width, height });
 
-        let mut thumbnail = file.thumbnail.as_ref().and_then(|path| {
-            archive.read_file(path, |bytes| read_up_to(bytes, PIECE_BYTES + 1)).ok()
+        // A thumbnail must fit in one piece, or else `Thumbnail::of` returns `None`. Both reads
+        // below take one byte more than their limit, so that a file over the limit is recognised.
+        let mut thumbnail = file.thumbnail.as_ref().and_then(|thumbnail_path| {
+            archive.read_file(thumbnail_path, |reader| read_up_to(reader, PIECE_BYTES + 1)).ok()
         });
         let has_usable_thumbnail = thumbnail.as_deref().and_then(Thumbnail::of).is_some();
         if !has_usable_thumbnail
@@ -61,6 +77,7 @@ impl CheckedFile {
             thumbnail = preview.thumbnail;
         }
 
+        // The attachment only describes the thumbnail. Keep its bytes too, if it is usable.
         attachment.thumbnail = thumbnail.as_deref().and_then(Thumbnail::of);
         let thumbnail = thumbnail.filter(|_| attachment.thumbnail.is_some());
         Ok(Self { attachment, path: path.to_owned(), hashes, thumbnail })
@@ -79,7 +96,7 @@ impl CheckedFile {
 
         let send_piece = |index, piece| send(Part::Piece(index), piece);
         let size = self.attachment.size;
-        let sent = archive.read_file(&self.path, |bytes| for_each_piece(bytes, size, send_piece));
+        let sent = archive.read_file(&self.path, |reader| for_each_piece(reader, size, send_piece));
         sent.map_err(|error| io::Error::other(error.to_string()))
     }
 }
@@ -87,44 +104,49 @@ impl CheckedFile {
 /// Returns the hashes of a file's pieces, and its first bytes, which reveal its media type.
 fn hash_pieces(archive: &Archive, path: &str, size: u64) -> Result<(PieceHashes, Vec<u8>), String> {
     let mut hashes = Vec::new();
-    let mut head: Vec<u8> = Vec::new();
-    let hash = |index, piece: Vec<u8>| {
+    let mut first_bytes: Vec<u8> = Vec::new();
+    let hash_piece = |index, piece: Vec<u8>| {
         hashes.push(piece_hash(size, index, &piece));
         if index == 0 {
-            head.extend(piece.iter().take(SNIFF_BYTES));
+            first_bytes.extend(piece.iter().take(SNIFF_BYTES));
         }
         Ok(())
     };
 
-    let read = archive.read_file(path, |bytes| for_each_piece(bytes, size, hash));
+    let read = archive.read_file(path, |reader| for_each_piece(reader, size, hash_piece));
     read.map_err(|error| error.to_string())?;
-    Ok((PieceHashes::from_iter(hashes), head))
+    Ok((PieceHashes::from_iter(hashes), first_bytes))
 }
 
-pub(super) fn read_up_to(bytes: &mut dyn Read, limit: usize) -> io::Result<Vec<u8>> {
-    let mut read = Vec::new();
-    bytes.take(limit as u64).read_to_end(&mut read)?;
-    Ok(read)
+/// Reads `limit` bytes, or fewer if the input ends first.
+pub(super) fn read_up_to(reader: &mut dyn Read, limit: usize) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    reader.take(limit as u64).read_to_end(&mut bytes)?;
+    Ok(bytes)
 }
 
-/// Splits a file into pieces, and checks that it has this size.
+/// Calls `on_piece` with the index and the bytes of each piece of a file. It fails if the file is
+/// not exactly `size` bytes long.
 fn for_each_piece(
-    bytes: &mut dyn Read,
+    reader: &mut dyn Read,
     size: u64,
-    mut take: impl FnMut(u32, Vec<u8>) -> io::Result<()>,
+    mut on_piece: impl FnMut(u32, Vec<u8>) -> io::Result<()>,
 ) -> io::Result<()> {
     let wrong_size =
         || io::Error::other(format!("it is not {size} bytes long, as its record says"));
-    let mut left = size;
+
+    let mut bytes_left = size;
     for index in 0..piece_count(size) {
-        let piece = read_up_to(bytes, PIECE_BYTES)?;
-        if piece.len() as u64 != left.min(PIECE_BYTES as u64) {
+        let piece = read_up_to(reader, PIECE_BYTES)?;
+        if piece.len() as u64 != bytes_left.min(PIECE_BYTES as u64) {
             return Err(wrong_size());
         }
-        left -= piece.len() as u64;
-        take(index, piece)?;
+        bytes_left -= piece.len() as u64;
+        on_piece(index, piece)?;
     }
-    if read_up_to(bytes, 1)?.is_empty() { Ok(()) } else { Err(wrong_size()) }
+
+    let is_at_end = read_up_to(reader, 1)?.is_empty();
+    if is_at_end { Ok(()) } else { Err(wrong_size()) }
 }
 
 #[cfg(test)]
@@ -133,13 +155,15 @@ mod tests {
 
     #[test]
     fn pieces_must_add_up_to_the_recorded_size() {
+        // Returns the lengths of the pieces of a file with `actual` bytes, or `None` if the file is
+        // refused because its record says `recorded`.
         let pieces = |actual: usize, recorded: usize| {
             let mut lengths = Vec::new();
-            let take = |_, piece: Vec<u8>| {
+            let note_length = |_, piece: Vec<u8>| {
                 lengths.push(piece.len());
                 Ok(())
             };
-            let result = for_each_piece(&mut &vec![0; actual][..], recorded as u64, take);
+            let result = for_each_piece(&mut &vec![0; actual][..], recorded as u64, note_length);
             result.ok().map(|()| lengths)
         };
         assert_eq!(pieces(0, 0), Some(vec![0]));

@@ -1,8 +1,12 @@
-//! `chatty-server import`: reads another chat's export (the archive), and sends its users, rooms
-//! and messages to the running server.
+//! `chatty-server import`: reads another chat's export, and sends its users, rooms and messages to
+//! the running server. [`ImportRun::execute`] has the order of the steps.
 //!
-//! The archive's *source* names the chat that it came from. Imported IDs are derived from the
-//! source, so a repeated import finds what an earlier one has created.
+//! - The *archive* is the opened export. Its *catalog* lists the users and rooms, and counts the
+//!   messages.
+//! - The archive's *source* names the chat that it came from. Imported IDs are derived from the
+//!   source, so a repeated import finds what an earlier one has created.
+//! - A *closed team* is a Mattermost team that some users can't join. Its public channels were not
+//!   open to everyone, so the catalog lists them as private. `--closed-teams` can override that.
 
 use std::collections::HashSet;
 use std::path::PathBuf;
@@ -36,7 +40,7 @@ const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
 #[derive(Debug, Args)]
 pub(crate) struct ImportArgs {
     /// The export's format.
-    format: Source,
+    format: ExportFormat,
     /// The export: a ZIP file, a folder, or for Mattermost and chatty also a .jsonl file.
     path: PathBuf,
     /// Import only these channels, and no direct messages. Separate names or IDs with commas.
@@ -72,6 +76,7 @@ pub(crate) struct ImportArgs {
     downloads: DownloadArgs,
 }
 
+// The kind of room that a public channel of a closed team becomes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum ClosedTeams {
     Public,
@@ -79,7 +84,7 @@ enum ClosedTeams {
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
-enum Source {
+enum ExportFormat {
     /// A Slack workspace export.
     Slack,
     /// A Mattermost bulk export.
@@ -97,17 +102,17 @@ pub(crate) fn run(args: &ImportArgs, config: &Config) -> Result<(), Box<dyn std:
     Ok(print_out(summary?)?)
 }
 
-/// Reads the export, and downloads its files if the arguments ask for that. The tally counts the
-/// downloads that failed, or that a dry run left out.
-fn open(
+/// Reads the export, and downloads its files if the arguments ask for that. Returns the archive,
+/// and a tally of the downloads that failed or that a dry run left out.
+fn open_archive(
     args: &ImportArgs,
     config: &Config,
     bar: &ProgressBar,
 ) -> Result<(Archive, Tally), Box<dyn std::error::Error>> {
     let format = match args.format {
-        Source::Slack => Format::Slack,
-        Source::Mattermost => Format::Mattermost,
-        Source::Chatty => Format::Chatty,
+        ExportFormat::Slack => Format::Slack,
+        ExportFormat::Mattermost => Format::Mattermost,
+        ExportFormat::Chatty => Format::Chatty,
     };
     if args.source.is_some() && format != Format::Mattermost {
         return Err(
@@ -137,7 +142,7 @@ fn open(
         download_cache: downloader.as_ref().map(|downloader| downloader.folder.clone()),
     };
 
-    let read = || {
+    let read_archive = || {
         bar.set_message("Reading the export");
         Archive::open_with(&args.path, format, &options).map_err(|error| match error {
             Error::TooLarge { .. } => format!("{error}, with --max-expanded"),
@@ -145,26 +150,27 @@ fn open(
         })
     };
 
-    let archive = read()?;
-    let mut missing = Tally::default();
+    let archive = read_archive()?;
     let downloads = &archive.catalog().downloads;
-    let Some(downloader) = downloader else { return Ok((archive, missing)) };
+    let Some(downloader) = downloader else { return Ok((archive, Tally::default())) };
     if downloads.is_empty() {
-        return Ok((archive, missing));
+        return Ok((archive, Tally::default()));
     }
+
     if args.dry_run {
+        let mut left_out = Tally::default();
         for download in downloads.values() {
-            missing.add("would be downloaded", || download.name.escape_debug().to_string());
+            left_out.add("would be downloaded", || download.name.escape_debug().to_string());
         }
-        return Ok((archive, missing));
+        return Ok((archive, left_out));
     }
 
-    missing = downloader.run(downloads, bar)?;
+    let failed = downloader.run(downloads, bar)?;
 
-    // Read the export again, so that it finds the downloads. Two indexes at once would double the
-    // memory.
+    // Read the export again, so that the archive includes the downloaded files. Drop the old
+    // archive first, because two at once would double the memory.
     drop(archive);
-    Ok((read()?, missing))
+    Ok((read_archive()?, failed))
 }
 
 /// Runs the import, and returns the summary as text or JSON.
@@ -173,7 +179,7 @@ fn import(
     config: &Config,
     bar: &ProgressBar,
 ) -> Result<String, Box<dyn std::error::Error>> {
-    let (archive, not_downloaded) = open(args, config, bar)?;
+    let (archive, not_downloaded) = open_archive(args, config, bar)?;
     bar.set_style(ProgressStyle::with_template("{bar:30} {human_pos}/{human_len} messages {msg}")?);
     bar.set_length(archive.catalog().messages);
 
@@ -193,7 +199,7 @@ fn import(
         is_repair: args.repair,
         closed_teams: args.closed_teams,
         source: &archive.catalog().source,
-        rooms: RoomLimits::default(),
+        room_limits: RoomLimits::default(),
     };
 
     run.summary.notes.merge(&not_downloaded);
@@ -211,15 +217,21 @@ struct ImportRun<'a> {
     archive: &'a Archive,
     server: Connection<'a>,
     is_dry_run: bool,
+    /// The report for the operator, to which each step adds its results.
     summary: Summary<'a>,
+    /// Whether to also correct what an older version imported (`--repair`).
     is_repair: bool,
+    /// The value of `--closed-teams`, if it was given.
     closed_teams: Option<ClosedTeams>,
-    /// The name from which the IDs of users and rooms are derived.
+    /// The name from which the IDs of users and rooms are derived. It is the catalog's source,
+    /// unless [`Self::choose_source`] finds that an earlier import used another.
     source: &'a str,
-    rooms: RoomLimits<'a>,
+    /// What the server has replied about the rooms: which are skipped, and how many messages fit.
+    room_limits: RoomLimits<'a>,
 }
 
 impl<'a> ImportRun<'a> {
+    /// Sends the whole archive to the server, step by step.
     fn execute(&mut self) -> io::Result<()> {
         let archive = self.archive;
         let catalog = self.archive.catalog();
@@ -227,6 +239,7 @@ impl<'a> ImportRun<'a> {
         let is_dry_run = self.is_dry_run;
         self.server.call(&Request::Begin { version: VERSION, source, is_dry_run })?;
 
+        // `Options` replaces the source that `Begin` gave with the one that is chosen here.
         let existing_rooms = self.choose_source()?;
         let source = self.source;
         let is_repair = self.is_repair;
@@ -236,51 +249,69 @@ impl<'a> ImportRun<'a> {
         users::send(archive, &mut self.server, &mut self.summary)?;
         self.send_rooms(&existing_rooms)?;
 
-        let Self { server, summary, rooms, .. } = self;
+        let Self { server, summary, room_limits, .. } = self;
+
+        // `Sync` waits until all linked servers have everything that was sent so far.
         server.call(&Request::Sync)?;
         StateSender { server, summary }.set_up_rooms(archive, source)?;
         StateSender { server, summary }.add_emoji(archive)?;
 
-        let pins =
-            MessageSender::new(archive, server, summary, mem::take(rooms)).send_all(source)?;
+        let pins = MessageSender::new(archive, server, summary, mem::take(room_limits))
+            .send_all(source)?;
         server.call(&Request::Sync)?;
         StateSender { server, summary }.pin(pins)?;
-        server.call(&Request::Finish).map(drop)
+
+        server.call(&Request::Finish)?;
+        Ok(())
     }
 
-    /// Chooses the source under which the most rooms already exist, and returns those rooms. A
-    /// Slack export doesn't name its workspace, so an earlier import may have guessed another one.
+    /// Sets `self.source` to the candidate under which the most rooms already exist, and returns
+    /// the IDs of those rooms.
+    ///
+    /// The exports of Slack and Mattermost don't name their chat. Their source is a guess, and an
+    /// earlier import may have guessed another one.
     fn choose_source(&mut self) -> io::Result<HashSet<RoomId>> {
         let catalog = self.archive.catalog();
-        let mut most = HashSet::new();
+        let mut best_match = HashSet::new();
         for source in iter::once(&catalog.source).chain(&catalog.other_sources) {
-            let empty = catalog.empty_direct_rooms.iter().map(|room| &room.id);
-            let ids = catalog.rooms.keys().chain(&catalog.unselected_rooms).chain(empty);
-            let rooms: Vec<_> = ids.map(|id| RoomId::imported(source, id)).collect();
-            let mut existing = HashSet::new();
-            for chunk in rooms.chunks(ROOMS_PER_REQUEST) {
-                match self.server.call(&Request::FindRooms(chunk.to_vec()))? {
-                    Response::Rooms(found) => existing.extend(found),
-                    _ => return Err(unexpected()),
-                }
-            }
-
-            if existing.len() > most.len() {
+            let existing = self.find_existing_rooms(source)?;
+            if existing.len() > best_match.len() {
                 self.source = source.as_str();
-                most = existing;
+                best_match = existing;
             }
         }
-        Ok(most)
+        Ok(best_match)
     }
 
-    /// Sends the public rooms, then the private ones, and then the direct ones.
+    /// Asks the server which of the archive's rooms an earlier import has created under `source`.
+    fn find_existing_rooms(&mut self, source: &str) -> io::Result<HashSet<RoomId>> {
+        // The earlier import may also have created rooms that this one leaves out.
+        let catalog = self.archive.catalog();
+        let empty_direct_ids = catalog.empty_direct_rooms.iter().map(|room| &room.id);
+        let archive_ids =
+            catalog.rooms.keys().chain(&catalog.unselected_rooms).chain(empty_direct_ids);
+        let rooms: Vec<_> = archive_ids.map(|id| RoomId::imported(source, id)).collect();
+
+        let mut existing = HashSet::new();
+        for chunk in rooms.chunks(ROOMS_PER_REQUEST) {
+            match self.server.call(&Request::FindRooms(chunk.to_vec()))? {
+                Response::Rooms(found) => existing.extend(found),
+                _ => return Err(unexpected()),
+            }
+        }
+        Ok(existing)
+    }
+
+    /// Sends the public rooms, then the private ones, and then the direct ones. So public rooms get
+    /// the first pick of names. `existing` are the rooms that an earlier import has created.
     fn send_rooms(&mut self, existing: &HashSet<RoomId>) -> io::Result<()> {
         let archive = self.archive;
         let catalog = archive.catalog();
         let mut rooms: Vec<_> = catalog.rooms.values().collect();
         rooms.sort_by_key(|room| convert_kind(room.kind));
 
-        // Version 0.2.0 also created the empty direct rooms, without marking them as direct.
+        // Direct rooms without messages are not imported. But version 0.2.0 did create them,
+        // without marking them as direct. Those that exist are sent, so that they get marked.
         for room in catalog.empty_direct_rooms.iter() {
             if existing.contains(&RoomId::imported(self.source, &room.id)) {
                 rooms.push(room);
@@ -293,40 +324,42 @@ impl<'a> ImportRun<'a> {
         Ok(())
     }
 
+    /// Sends one room with its members, and records the server's response.
     fn send_room(&mut self, room: &'a record::Room) -> io::Result<()> {
         let catalog = self.archive.catalog();
-        let mut new =
+        let mut imported =
             ImportedRoom::new(room.id.clone(), convert_kind(room.kind), room.name.clone());
-        new.topic = room.topic.clone();
-        new.owner = room.owner.clone();
+        imported.topic = room.topic.clone();
+        imported.owner = room.owner.clone();
 
         let members = room.members.iter().filter_map(|id| catalog.users.get(id));
-        new.members = members.map(users::without_profile).collect();
+        imported.members = members.map(users::without_profile).collect();
 
-        // A public channel of a Mattermost team that some users can't join is private by default.
-        let is_closed = self.archive.is_in_closed_team(&room.id);
-        if is_closed && self.closed_teams == Some(ClosedTeams::Public) {
-            new.kind = ImportedRoomKind::Public;
+        // The catalog lists a closed team's public channel as private.
+        let is_in_closed_team = self.archive.is_in_closed_team(&room.id);
+        if is_in_closed_team && self.closed_teams == Some(ClosedTeams::Public) {
+            imported.kind = ImportedRoomKind::Public;
         }
-        let mut response = self.server.call(&Request::Room(new.clone()))?;
+        let mut response = self.server.call(&Request::Room(imported.clone()))?;
 
-        // The server skips such a room if an earlier import made it public. That decision stays.
+        // If an earlier import made that channel public, the server skips it when it is sent as
+        // private. Without `--closed-teams`, the earlier choice stays, so send it again as public.
         let is_skipped =
             matches!(response, Response::Room { outcome: RoomOutcome::Skipped(_), .. });
-        if is_closed && self.closed_teams.is_none() && is_skipped {
-            new.kind = ImportedRoomKind::Public;
-            response = self.server.call(&Request::Room(new.clone()))?;
+        if is_in_closed_team && self.closed_teams.is_none() && is_skipped {
+            imported.kind = ImportedRoomKind::Public;
+            response = self.server.call(&Request::Room(imported.clone()))?;
         }
 
         let Response::Room { outcome, capacity } = response else { return Err(unexpected()) };
-        if is_closed {
-            self.note_closed_team(room, new.kind, &outcome);
+        if is_in_closed_team {
+            self.note_closed_team(room, imported.kind, &outcome);
         }
         if let RoomOutcome::Skipped(reason) = &outcome {
-            self.rooms.skipped.insert(&room.id, reason.clone());
+            self.room_limits.skipped.insert(&room.id, reason.clone());
         }
         if let Some(capacity) = capacity {
-            self.rooms.capacities.insert(RoomId::imported(self.source, &room.id), capacity);
+            self.room_limits.capacities.insert(RoomId::imported(self.source, &room.id), capacity);
         }
 
         self.summary.rooms.push((room, outcome));
