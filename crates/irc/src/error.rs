@@ -1,4 +1,9 @@
-//! Why a command failed, and which numeric stands for which rejection.
+//! The ways in which an IRC command can fail.
+//!
+//! A command's handler returns an [`Error`], which the connection reports to the client. IRC has
+//! two kinds of error reply: a *numeric*, which is a line with a three-digit code, and the newer
+//! `FAIL` line, whose code is a word. When the server rejects a request, the handler can turn that
+//! [`Rejection`] into a fitting numeric with [`Error::about`].
 
 use chatty_protocol::session::ErrorReason;
 
@@ -11,11 +16,14 @@ pub(crate) type Outcome<T = ()> = Result<T, Error>;
 /// Why a command failed.
 #[derive(Debug)]
 pub(crate) enum Error {
-    /// The server rejected a request, and no specific numeric was chosen.
+    /// The server rejected a request. Unless a handler converts this to a more specific error, the
+    /// client gets `ERR_UNKNOWNERROR`.
     Rejected(Rejection),
-    /// A numeric, its parameters after the client's nick, and its text.
+    /// A numeric reply. The fields are its number, the parameters that follow the client's nick,
+    /// and its text.
     Numeric(u16, Vec<String>, String),
-    /// A standard reply (`FAIL`): its code and context, and its text.
+    /// A `FAIL` reply. The fields are its parameters and its text. The first parameter is the code,
+    /// such as `INVALID_TARGET`, and any others say what the error is about.
     Fail(Vec<String>, String),
     /// The connection must close, for this reason.
     Closing(String),
@@ -38,7 +46,7 @@ impl Error {
         Self::numeric(ERR_NOSUCHNICK, &[nick], "No such nick")
     }
 
-    /// The reason, if the server rejected a request.
+    /// The server's reason for rejecting a request, or `None` for any other kind of error.
     pub(crate) const fn reason(&self) -> Option<ErrorReason> {
         match self {
             Self::Rejected(rejection) => Some(rejection.why),
@@ -46,7 +54,10 @@ impl Error {
         }
     }
 
-    /// Chooses the numeric for a rejected request about a channel, and possibly a user in it.
+    /// Converts the rejection of a request about `channel` to the numeric that fits its reason.
+    /// `nick` is the user whom the request was about, and is empty if there is none.
+    ///
+    /// Other errors, and rejections that no numeric fits, are returned unchanged.
     pub(crate) fn about(self, channel: &str, nick: &str) -> Self {
         let Self::Rejected(rejection) = self else { return self };
         let (number, params): (_, &[&str]) = match rejection.why {

@@ -1,4 +1,10 @@
-//! What the translator needs from the server that runs it.
+//! The interface between this crate and the server that runs it.
+//!
+//! This crate does no I/O. For each IRC connection, the server supplies a [`Host`], which connects
+//! it to two parties: the IRC *client*, and a gateway *session* on the server. The crate waits for
+//! an [`Input`] from either party, writes lines to the client, and submits requests to the session.
+//!
+//! The items that a session receives arrive as [`Delivery`] values, which many connections share.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,14 +17,15 @@ use chatty_protocol::features::members::lookup::User;
 use chatty_protocol::features::room::entry::UserInvited;
 use chatty_protocol::features::room::modes::ModeChanged;
 use chatty_protocol::id::AccountId;
-use chatty_protocol::session::{ErrorReason, Item, Request};
+use chatty_protocol::session::{ErrorReason, Item, RawUpdate, Request};
 
 use crate::messages::Post;
 
-/// A listener's settings, which its clients see.
+/// The settings of an IRC listener, which apply to all of its connections.
 #[derive(Clone, Debug)]
 pub struct Settings {
-    /// The source of the server's lines. Like a host name, it has a dot and no spaces.
+    /// The name that the server's own lines give as their sender. Like a host name, it has a dot
+    /// and no spaces.
     pub server_name: String,
     /// The name of the chat.
     pub network: String,
@@ -28,49 +35,64 @@ pub struct Settings {
     pub allows_guests: bool,
     /// Whether the listener uses TLS.
     pub uses_tls: bool,
-    /// The address of the web app, which links to files start with, if there is one.
+    /// The address of the web app, if there is one. Links to files start with it.
     pub web_address: Option<String>,
 }
 
-/// An item of a session, prepared once for all connections that receive it.
+/// An item from the server, with the details that are needed to show it on IRC. It is prepared once
+/// for all connections that receive the item.
 #[derive(Debug)]
 pub struct Delivery {
     pub(crate) item: Item,
-    /// What it shows in conversations.
+    /// What the item shows in conversations, such as a message or a reaction. A page of history has
+    /// many posts, and an item such as a mode change has none.
     pub(crate) posts: Vec<Post>,
-    /// Otherwise, the user whom it is from or about.
+    /// The user whom an item without posts refers to, if its IRC line needs their details.
     user: Option<User>,
 }
 
 impl Delivery {
-    /// Wraps an item. `user` describes an account.
-    pub fn new(item: Item, user: impl Fn(AccountId) -> User) -> Self {
-        let posts = Post::all_of(&item, &user);
+    /// Prepares an item. A connection can't look up users itself, so `look_up_user` is called now
+    /// for those that the item refers to.
+    pub fn new(item: Item, look_up_user: impl Fn(AccountId) -> User) -> Self {
+        let posts = Post::all_of(&item, &look_up_user);
         let account = match &item {
+            // An event that is not a message, such as a kick.
             Item::Event(shown) if posts.is_empty() => Some(shown.line.event.actor),
+            // The acknowledgement of a direct message, whose recipient may be away.
             Item::Sent(sent) => sent.to,
-            Item::Fact(update) => (ModeChanged::read(update).map(|changed| changed.by.0))
-                .or_else(|| Some(UserInvited::read(update)?.by.0))
-                .or_else(|| ReadTimeChanged::read(update)?.peer),
+            Item::Fact(update) => account_in_update(update),
             _ => None,
         };
-        Self { item, posts, user: account.map(user) }
+        Self { item, posts, user: account.map(look_up_user) }
     }
 
-    /// Describes a user, if the item is from or about them.
+    /// The details of the user with this account, if they were looked up for this item.
     pub(crate) fn user(&self, account: AccountId) -> Option<&User> {
         self.user.as_ref().filter(|user| user.account == account)
     }
 }
 
-/// Something that happened to a connection.
+/// The user whose details are needed to show an update: the one who changed a mode, the one who
+/// sent an invitation, or the other user of a direct conversation that was read.
+fn account_in_update(update: &RawUpdate) -> Option<AccountId> {
+    if let Some(ModeChanged { by: (account, _), .. }) = ModeChanged::read(update) {
+        return Some(account);
+    }
+    if let Some(UserInvited { by: (account, _), .. }) = UserInvited::read(update) {
+        return Some(account);
+    }
+    ReadTimeChanged::read(update)?.peer
+}
+
+/// Something that has happened to a connection, as [`Host::next`] reports it.
 #[derive(Debug)]
 pub enum Input {
     /// The client sent these bytes.
     Bytes(Vec<u8>),
     /// The session received these items.
     Deliveries(Arc<[Delivery]>),
-    /// The deadline has passed.
+    /// The deadline that was given to [`Host::next`] has passed.
     Timeout,
     /// The client has closed the connection, or it was lost.
     Disconnected,
@@ -78,25 +100,27 @@ pub enum Input {
     Ended(String),
 }
 
-/// The client can't be written to any more.
+/// The error of writing to a client whose connection is gone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Disconnected;
 
-/// Why a request failed.
+/// The server's rejection of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejection {
     /// The machine-readable reason.
     pub why: ErrorReason,
-    /// The message for the user.
+    /// The explanation for the user.
     pub reason: String,
-    /// When to try again, or 0 if that would not help.
+    /// How many milliseconds to wait before trying again, or 0 if a retry would not help.
     pub retry_ms: u32,
 }
 
 /// The I/O of one connection: its client, and at most one session with the server.
 pub trait Host: Send {
-    /// Waits for the next input, until [`Self::elapsed`] reaches the deadline. Reads from the client
-    /// only if `reads` is set. A call also means that the previous deliveries have been handled.
+    /// Waits for the next input. The input is [`Input::Timeout`] once [`Self::elapsed`] reaches
+    /// `deadline`. If `reads` is false, nothing is read from the client.
+    ///
+    /// A call also tells the host that the deliveries from the previous call have been handled.
     fn next(&mut self, reads: bool, deadline: Duration) -> impl Future<Output = Input> + Send;
 
     /// Writes complete lines to the client.
@@ -105,19 +129,21 @@ pub trait Host: Send {
     /// Opens a session, after closing the current one.
     fn open_session(&mut self) -> impl Future<Output = Result<(), Rejection>> + Send;
 
-    /// Closes the current session, if any, without an [`Input::Ended`].
+    /// Closes the current session, if any. This causes no [`Input::Ended`].
     fn close_session(&mut self);
 
-    /// Sends a request in the current session. If that has ended, [`Self::next`] reports it.
+    /// Sends a request in the current session. If the session has ended, [`Self::next`] reports
+    /// that.
     fn submit(&mut self, request: Request) -> impl Future<Output = ()> + Send;
 
     /// Logs in, using a separate session.
     fn log_in(&mut self, login: Login) -> impl Future<Output = Result<LoggedIn, Rejection>> + Send;
 
-    /// The client's TLS certificate, if it has proved that it holds one.
+    /// The fingerprint of the client's TLS certificate, if the client has proved that it holds one.
     fn certificate(&self) -> Option<Fingerprint>;
 
-    /// Logs in with that certificate, if the account with this name has added it.
+    /// Logs in to the account called `name` with the client's TLS certificate. Returns `None`
+    /// unless the client has a certificate that the account has added.
     fn log_in_with_certificate(
         &mut self,
         name: String,
@@ -126,6 +152,6 @@ pub trait Host: Send {
     /// The time since the connection began.
     fn elapsed(&self) -> Duration;
 
-    /// Unpredictable bits.
+    /// Draws an unpredictable number.
     fn random(&mut self) -> u128;
 }

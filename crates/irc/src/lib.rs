@@ -1,15 +1,19 @@
-//! Translates between IRC and chatty sessions.
+//! Lets IRC clients use chatty, by translating between IRC's lines and a chatty session.
 //!
-//! [`serve`] runs one IRC connection over a [`Host`], which does all I/O. The translator enforces no
-//! chat rules and keeps no member lists: it turns commands into requests of a gateway session, and
-//! renders what that session receives.
+//! The server calls [`serve`] for each IRC connection, and gives it a [`Host`] that does all I/O.
+//! This crate turns the client's commands into requests of a gateway session, and turns the items
+//! that the session receives into lines. It enforces no chat rules and keeps no member lists: the
+//! server does both.
 //!
-//! - `line`: parsing and rendering lines, which is the only place where text becomes protocol
-//! - `connection`: the main loop, and the order in which commands take effect
-//! - `session`: sending a request and waiting for its response
-//! - `commands`: the table of commands, and their handlers
-//! - `messages`: messages and history, in both directions
-//! - `updates`: what other users do, apart from messages
+//! The main modules are:
+//!
+//! - `line` parses and renders lines. No other module deals with their syntax.
+//! - `connection` has the main loop, and decides in which order commands take effect.
+//! - `client` holds what is known about one client, such as its nick and its channels.
+//! - `session` sends a request and waits for its response.
+//! - `commands` has the table of commands, and their handlers.
+//! - `messages` sends and receives chat messages, and reads their history.
+//! - `updates` shows what else users do, such as joining a room or changing their name.
 
 mod capabilities;
 mod client;

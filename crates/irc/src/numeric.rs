@@ -1,4 +1,8 @@
-//! Numeric replies, under their standard names.
+//! The codes of IRC's numeric replies, under their standard names.
+//!
+//! A *numeric* is a line from the server that has a three-digit code in place of a command. The
+//! `RPL_` codes report results, and the `ERR_` codes report errors. RFC 2812, section 5, defines
+//! the older ones, and the others come from IRCv3 and common servers.
 
 pub(crate) const RPL_WELCOME: u16 = 1;
 pub(crate) const RPL_YOURHOST: u16 = 2;

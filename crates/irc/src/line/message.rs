@@ -1,5 +1,8 @@
-//! Renders a line for a client. Whatever its parts contain, the result is exactly one line with the
-//! intended command and number of parameters, unless it must be cut to fit.
+//! Builds an IRC line for a client, part by part.
+//!
+//! The parts often come from other users, so none of them can break the line's syntax. Whatever
+//! they contain, the result is exactly one line with the intended command and number of parameters.
+//! Only a line that is too long loses something: its end is cut off.
 
 use std::fmt::Display;
 
@@ -8,37 +11,38 @@ use super::{LINE_BYTES_MAX, TAG_ESCAPES};
 /// The characters that can't be in a line.
 const FORBIDDEN: [char; 3] = ['\r', '\n', '\0'];
 
-/// A line for a client.
+/// An IRC line for a client. It can have any command, and need not be a chat message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Message {
     /// The escaped tags, separated by semicolons.
     tags: String,
-    /// The rest of the line.
+    /// The source, the command and the parameters, without a line ending.
     body: String,
 }
 
 impl Message {
-    /// Starts a line. An empty source is left out.
+    /// Starts a line. `source` is its sender, and is left out if it is empty.
     pub fn new(source: &str, command: impl Display) -> Self {
         let body = match source {
             "" => command.to_string(),
-            source => format!(":{} {command}", word(source)),
+            source => format!(":{} {command}", word_or_star(source)),
         };
         Self { tags: String::new(), body }
     }
 
-    /// Adds a tag. An empty value is left out.
+    /// Adds a tag. If `value` is empty, only the key is written.
     #[must_use]
     pub fn tag(mut self, key: &str, value: &str) -> Self {
         push_tag(&mut self.tags, key, value);
         self
     }
 
-    /// Adds a parameter. One that is not a single word becomes `*`.
+    /// Adds a parameter. It is replaced by `*` if it is empty, starts with a colon or is not a
+    /// single word.
     #[must_use]
     pub fn param(mut self, param: impl AsRef<str>) -> Self {
         self.body.push(' ');
-        self.body.push_str(word(param.as_ref()));
+        self.body.push_str(word_or_star(param.as_ref()));
         self
     }
 
@@ -59,12 +63,13 @@ impl Message {
         self
     }
 
-    /// How many bytes of [`Self::text`] still fit.
+    /// How many bytes a last parameter, added with [`Self::text`], can have without being cut.
     pub fn space(&self) -> usize {
-        LINE_BYTES_MAX.saturating_sub(self.body.len() + 2)
+        LINE_BYTES_MAX.saturating_sub(self.body.len() + " :".len())
     }
 
-    /// Appends the line, with its CRLF. One that is too long is cut between two characters.
+    /// Appends the line and its CRLF to `out`. A line that is too long is cut between two
+    /// characters.
     pub fn render(&self, out: &mut Vec<u8>) {
         if !self.tags.is_empty() {
             out.push(b'@');
@@ -77,10 +82,13 @@ impl Message {
     }
 }
 
-/// Appends a tag to a list of escaped tags. A tag with an invalid key is left out.
+/// Escapes a tag and appends it to `tags`, which is a list separated by semicolons. A tag with an
+/// invalid key is left out.
 pub fn push_tag(tags: &mut String, key: &str, value: &str) {
+    // A leading `+` marks a tag that comes from a client, and not from the server.
     let name = key.strip_prefix('+').unwrap_or(key);
-    if name.is_empty() || !name.chars().all(|c| c.is_ascii_alphanumeric() || "-./".contains(c)) {
+    let is_name_char = |c: char| c.is_ascii_alphanumeric() || "-./".contains(c);
+    if name.is_empty() || !name.chars().all(is_name_char) {
         return;
     }
 
@@ -92,8 +100,9 @@ pub fn push_tag(tags: &mut String, key: &str, value: &str) {
         tags.push('=');
     }
 
+    // NUL has no escape, so it is dropped.
     for c in value.chars().filter(|c| *c != '\0') {
-        match TAG_ESCAPES.iter().find(|(escaped, _)| *escaped == c) {
+        match TAG_ESCAPES.iter().find(|(special, _)| *special == c) {
             Some((_, letter)) => tags.extend(['\\', *letter]),
             None => tags.push(c),
         }
@@ -104,7 +113,8 @@ fn has_forbidden(text: &str) -> bool {
     text.bytes().any(|byte| FORBIDDEN.contains(&char::from(byte)))
 }
 
-fn word(text: &str) -> &str {
+/// Returns `text` if it can be a source or a parameter other than the last, and otherwise `*`.
+fn word_or_star(text: &str) -> &str {
     let is_unfit = text.starts_with(':') || text.contains(' ') || has_forbidden(text);
     if text.is_empty() || is_unfit { "*" } else { text }
 }
