@@ -1,12 +1,22 @@
-//! Messages in both directions.
+//! Carries chat messages between an IRC client and its session, in both directions. This file has
+//! the state that the child modules share, and the recovery that the main loop runs when the server
+//! was too busy or the client has missed something.
 //!
-//! - `send`, `multiline`, `annotate`: the commands that send messages, tags, reactions and deletions
-//! - `outbox`: the messages that the server has not acknowledged yet
-//! - `formatting`: IRC's formatting codes, and the characters that must not reach a client
-//! - `post`, `render`: what an item shows, and its lines for each set of capabilities
-//! - `receive`: which posts a client gets, and under which target
-//! - `history`, `read_marker`: `CHATHISTORY` and `MARKREAD`
-//! - `replay`: a device's cursor, and fetching what a client missed
+//! From the client to the server:
+//!
+//! - `send` handles `PRIVMSG` and `NOTICE`, and `multiline` joins several of those into one
+//!   message.
+//! - `annotate` handles reactions, typing indicators and deletions.
+//! - `outbox` keeps the messages that the server has not acknowledged yet.
+//!
+//! From the server to the client:
+//!
+//! - `post` converts items to *posts*: what a conversation shows, such as a message or a reaction.
+//! - `receive` decides which posts a client gets, and `render` turns a post into lines.
+//! - `replay` tracks what the client has received, and fetches what it missed.
+//! - `history` handles `CHATHISTORY`, and `read_marker` handles `MARKREAD`.
+//!
+//! In both directions, `formatting` converts texts and `msgid` converts message IDs.
 
 mod annotate;
 mod formatting;
@@ -33,10 +43,11 @@ use crate::connection::Connection;
 use crate::error::{Error, Outcome};
 use crate::host::Host;
 
-/// A connection's state for messages.
+/// A connection's state for sending and receiving messages. It is reset when the session closes.
 #[derive(Debug, Default)]
 pub(crate) struct Messages {
     outbox: outbox::Outbox,
+    /// The message of several lines that the client has begun to send, if any.
     multiline: Option<Box<multiline::Multiline>>,
     inbox: receive::Inbox,
     pub(crate) replay: replay::Replay,
@@ -46,18 +57,20 @@ pub(crate) struct Messages {
 #[derive(Clone, Debug)]
 struct Conversation {
     room: RoomId,
+    /// The same conversation, in the form that requests such as `History` take.
     target: Target,
 }
 
 impl<H: Host> Connection<H> {
     /// Whether [`Self::recover_messages`] has anything to do.
     pub(crate) fn must_recover_messages(&self) -> bool {
-        self.messages.outbox.is_throttled()
+        self.messages.outbox.must_resend()
             || self.messages.replay.has_gaps()
             || self.client.lacks_read_markers()
     }
 
-    /// Resends what the server was too busy for, and fetches what the client lacks.
+    /// Resends the messages that the server was too busy for. Then fetches what the client lacks:
+    /// how far the user has read, and the messages that the server has skipped.
     pub(crate) async fn recover_messages(&mut self) -> Outcome {
         self.drain_outbox().await?;
         if self.client.lacks_read_markers() {
@@ -66,14 +79,16 @@ impl<H: Host> Connection<H> {
         self.fill_gaps().await
     }
 
-    /// Resolves a channel or a nick.
+    /// Finds the conversation for a channel or a nick. Fails if the client is not in the channel,
+    /// or no user has the nick.
+    ///
+    /// For a nick, this also remembers it as the other user of the direct conversation, so that
+    /// later edits and deletions there can be addressed to it.
     async fn conversation(&mut self, name: &str) -> Outcome<Conversation> {
         if name.starts_with('#') {
             let room = self.client.joined(name).ok_or_else(|| Error::no_such_channel(name))?;
-            return Ok(Conversation {
-                room,
-                target: Target::Room(self.client.room_reference(name)?),
-            });
+            let target = Target::Room(self.client.room_reference(name)?);
+            return Ok(Conversation { room, target });
         }
 
         let found = self.find_nicks(&[name]).await?.pop();

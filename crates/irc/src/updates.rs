@@ -1,12 +1,19 @@
-//! Turns the server's updates about users and rooms into IRC lines, such as `JOIN`, `NICK` and
-//! `MODE`. Messages are handled in the `messages` module instead.
+//! Turns the server's items about users and rooms into IRC lines, such as `JOIN`, `NICK` and
+//! `MODE`, and keeps the [`Client`]'s name and channels up to date. It also warns the client when
+//! its server is cut off, or a change is not replicated. Chat messages are handled in `messages`
+//! instead.
+//!
+//! A line about the client's *own* user is usually added to the output as a `reply`, because the
+//! client's current command may have caused it. Other lines are added with `send`. Some lines are
+//! only for clients that have enabled a *capability* ([`Cap`]), which is an optional extension of
+//! IRC.
 
 use chatty_protocol::event::{Body, Event};
 use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::durability::{ChangeStatus, STORED_WARNING};
 use chatty_protocol::features::majority::{CUT_OFF_NOTICE, MajorityStatus};
 use chatty_protocol::features::members::activity::{RoomEntered, UserChange, UserChanged};
-use chatty_protocol::features::members::lookup::User;
+use chatty_protocol::features::members::lookup::{Privileges, User};
 use chatty_protocol::features::room::entry::UserInvited;
 use chatty_protocol::features::room::modes::{ModeChanged, RoomMode};
 use chatty_protocol::id::RoomId;
@@ -18,25 +25,27 @@ use crate::host::Delivery;
 use crate::line::Message;
 use crate::names;
 
-/// What follows [`CUT_OFF_NOTICE`] when the server has a majority again.
+/// The notice that the server has a majority again. It is the counterpart of [`CUT_OFF_NOTICE`].
 const CONTACT_RESTORED_NOTICE: &str = "Your server is in contact with the others again.";
 
 impl Client {
-    /// Handles an item if it is an update about users or rooms, and returns whether it was.
+    /// Handles an item if it is about users or rooms, and returns whether it was.
     pub(crate) fn on_delivery(&mut self, delivery: &Delivery) -> bool {
         match &delivery.item {
             Item::Fact(update) => return self.on_update(update, delivery),
             Item::Event(shown) => self.on_event(&shown.line.event, delivery),
             Item::RoomClosed(closed) => self.on_room_closed(closed),
             Item::Named(named) => self.rename(&named.nick),
+            // A token lets a client resume its session, which an IRC client can't do.
             Item::Token(_) => {}
             _ => return false,
         }
         true
     }
 
+    /// Handles a feature's update if it is one that this module knows, and returns whether it was.
     fn on_update(&mut self, update: &RawUpdate, delivery: &Delivery) -> bool {
-        let login = |account| delivery.user(account).and_then(|user| user.login.as_deref());
+        let login_of = |account| delivery.user(account).and_then(|user| user.login.as_deref());
         if let Some(changed) = UserChanged::read(update) {
             self.on_user_changed(&changed);
         } else if let Some(entered) = RoomEntered::read(update) {
@@ -46,24 +55,27 @@ impl Client {
             match &mut self.own_modes {
                 // The client's `MODE` command is running, and will echo its changes together.
                 Some(changes) if account == self.account => changes.push((room, mode)),
-                _ => self.show_modes(account, &name, login(account), room, &[mode]),
+                _ => self.show_modes(account, &name, login_of(account), room, &[mode]),
             }
         } else if let Some(status) = ChangeStatus::read(update) {
             if status.level == Some(Level::Stored) {
-                self.out.send(&self.server_line("NOTICE").param(self.nick()).text(STORED_WARNING));
+                // The user's change is only on this server's disk, and not replicated yet.
+                self.send_server_notice(STORED_WARNING);
             }
         } else if let Some(status) = MajorityStatus::read(update) {
             self.on_majority_status(&status);
-        } else if let Some(invited) = UserInvited::read(update) {
-            self.on_invited(&invited, login(invited.by.0));
+        } else if let Some(invitation) = UserInvited::read(update) {
+            let (inviter, _) = invitation.by;
+            self.on_invited(&invitation, login_of(inviter));
         } else {
             return false;
         }
         true
     }
 
+    /// Tells the client when its server is cut off, and when that ends.
     fn on_majority_status(&mut self, status: &MajorityStatus) {
-        // The update is repeated when only its candidates change.
+        // The status is also sent when only its list of other servers changes.
         let is_cut_off = !status.has_majority;
         if is_cut_off == self.is_cut_off {
             return;
@@ -71,24 +83,31 @@ impl Client {
 
         self.is_cut_off = is_cut_off;
         let text = if is_cut_off { CUT_OFF_NOTICE } else { CONTACT_RESTORED_NOTICE };
+        self.send_server_notice(text);
+    }
+
+    fn send_server_notice(&mut self, text: &str) {
         self.out.send(&self.server_line("NOTICE").param(self.nick()).text(text));
     }
 
+    /// Shows a new topic or a kick. Joins, departures and renames are shown from [`UserChanged`]
+    /// updates instead, which also cover users who have no account.
     fn on_event(&mut self, event: &Event, delivery: &Delivery) {
         let Some(channel) = self.rooms.get(&event.room) else { return };
-        let Some(by) = delivery.user(event.actor) else { return };
+        let Some(actor) = delivery.user(event.actor) else { return };
 
         match event.body() {
             Some(Body::Topic(topic)) => {
-                let line = self.user_line(by, "TOPIC").param(channel).text(topic.text);
-                self.announce(by.account, &line);
+                let line = self.user_line(actor, "TOPIC").param(channel).text(topic.text);
+                self.announce(actor.account, &line);
             }
             Some(Body::Kick(kick)) => {
+                // On IRC, the default reason for a kick is the kicker's nick.
                 let reason =
-                    if kick.reason.is_empty() { names::nick(&by.nick) } else { kick.reason };
+                    if kick.reason.is_empty() { names::nick(&actor.nick) } else { kick.reason };
                 let kicked = names::nick(&kick.account_nick);
-                let line = self.user_line(by, "KICK").param(channel).param(kicked).text(reason);
-                self.announce(by.account, &line);
+                let line = self.user_line(actor, "KICK").param(channel).param(kicked).text(reason);
+                self.announce(actor.account, &line);
                 if kick.account == self.account {
                     self.rooms.remove(&event.room);
                 }
@@ -97,6 +116,7 @@ impl Client {
         }
     }
 
+    /// Shows the client that it is in a room: its own `JOIN`, the topic and the members.
     fn on_room_entered(&mut self, entered: &RoomEntered) {
         let channel = names::channel(&entered.name);
         if self.rooms.get(&entered.room) != Some(&channel) {
@@ -114,20 +134,24 @@ impl Client {
 
         let members = entered.members.iter().map(|(user, privileges)| (user, *privileges));
         self.show_names(&channel, entered.hidden, members);
+        // A long member list continues in further updates.
         if !entered.more {
             self.end_names(&channel);
         }
     }
 
-    /// Adds the account and the real name to a `JOIN`, if the client has asked for them.
+    /// Adds the user's login name and real name to a `JOIN`, if the client has enabled
+    /// `extended-join`.
     fn extend_join(&self, join: Message, login: Option<&str>, real_name: &str) -> Message {
         if !self.has(Cap::ExtendedJoin) {
             return join;
         }
+        // An empty parameter is written as `*`, which here means that the user is not logged in.
         join.param(login.map(names::nick).unwrap_or_default()).text(real_name)
     }
 
-    /// Handles a removal that no event has shown, such as the room's deletion.
+    /// Shows that the user is no longer in a room, for example because it was deleted. Nothing is
+    /// sent if the client has already seen its own `KICK` or `PART`.
     fn on_room_closed(&mut self, closed: &RoomClosed) {
         match &closed.why {
             ClosedWhy::Left => self.show_own_part(closed.room, ""),
@@ -147,7 +171,7 @@ impl Client {
         }
     }
 
-    /// Tells the client its user's name, if that has changed.
+    /// Records the name of the client's own user. If it has changed, the client is sent a `NICK`.
     pub(crate) fn rename(&mut self, name: &str) {
         if name != self.name {
             self.out.reply(&self.own_line("NICK").param(names::nick(name)));
@@ -155,37 +179,33 @@ impl Client {
         }
     }
 
-    fn on_invited(&mut self, UserInvited { room, by, invited }: &UserInvited, login: Option<&str>) {
-        if invited.0 == self.account || (self.has(Cap::InviteNotify) && by.0 != self.account) {
-            let line = self.line_from(by.0, &by.1, login, "INVITE");
-            self.out.send(&line.param(names::nick(&invited.1)).param(names::channel(room)));
+    /// Shows an invitation to the invited user. A room's moderators are told of other users'
+    /// invitations too, and see them if their client has enabled `invite-notify`.
+    fn on_invited(&mut self, invitation: &UserInvited, inviter_login: Option<&str>) {
+        let (inviter, inviter_name) = &invitation.by;
+        let (invitee, invitee_name) = &invitation.invited;
+
+        let is_observer = self.has(Cap::InviteNotify) && *inviter != self.account;
+        if *invitee == self.account || is_observer {
+            let line = self.line_from(*inviter, inviter_name, inviter_login, "INVITE");
+            let channel = names::channel(&invitation.room);
+            self.out.send(&line.param(names::nick(invitee_name)).param(channel));
         }
     }
 
+    /// Shows a change to a user, as far as the client's capabilities ask for it.
     fn on_user_changed(&mut self, UserChanged { user, change, is_neighbor }: &UserChanged) {
         self.show_to_monitor(user, change);
         if user.account == self.account {
             return self.on_own_change(user, change);
         }
 
-        let is_followed = *is_neighbor || self.has(Cap::ExtendedMonitor);
+        // A neighbor shares a room with the client's user. Any other user is only reported because
+        // the client watches their nick with `MONITOR`.
+        let wants_details = *is_neighbor || self.has(Cap::ExtendedMonitor);
         let line = match change {
             UserChange::Joined(room, privileges) => {
-                let Some(channel) = self.rooms.get(room) else { return };
-                let join = self.user_line(user, "JOIN").param(channel);
-                let join = self.extend_join(join, user.login.as_deref(), &user.profile.real_name);
-                self.out.send(&join);
-
-                let mut modes = Vec::new();
-                if privileges.moderator {
-                    modes.push(RoomMode::Moderator(user.nick.clone(), true));
-                }
-                if privileges.voiced {
-                    modes.push(RoomMode::Voice(user.nick.clone(), true));
-                }
-                self.show_server_modes(*room, &modes);
-
-                if away_text(user).is_some() { self.away_line(user) } else { None }
+                return self.show_join(user, *room, *privileges);
             }
             UserChange::Left(room, reason) => {
                 let Some(channel) = self.rooms.get(room) else { return };
@@ -194,14 +214,15 @@ impl Client {
             UserChange::Quit(reason) if *is_neighbor => {
                 Some(self.user_line(user, "QUIT").text(reason))
             }
-            UserChange::Renamed(before) if *is_neighbor => {
-                let line = self.line_from(user.account, before, user.login.as_deref(), "NICK");
+            UserChange::Renamed(old_name) if *is_neighbor => {
+                let line = self.line_from(user.account, old_name, user.login.as_deref(), "NICK");
                 Some(line.param(names::nick(&user.nick)))
             }
+            // A user who is offline stays in their channels, and is shown as away.
             UserChange::Online | UserChange::Offline if *is_neighbor => self.away_line(user),
-            UserChange::Away if is_followed => self.away_line(user),
-            UserChange::RealName if is_followed => self.real_name_line(user),
-            UserChange::Registered if is_followed => self.account_line(user),
+            UserChange::Away if wants_details => self.away_line(user),
+            UserChange::RealName if wants_details => self.real_name_line(user),
+            UserChange::Registered if wants_details => self.account_line(user),
             _ => None,
         };
         if let Some(line) = line {
@@ -209,6 +230,32 @@ impl Client {
         }
     }
 
+    /// Shows that another user has joined a room, followed by their privileges there and by their
+    /// away status, if they have any.
+    fn show_join(&mut self, user: &User, room: RoomId, privileges: Privileges) {
+        let Some(channel) = self.rooms.get(&room) else { return };
+        let join = self.user_line(user, "JOIN").param(channel);
+        let join = self.extend_join(join, user.login.as_deref(), &user.profile.real_name);
+        self.out.send(&join);
+
+        // `true` grants the privilege.
+        let mut modes = Vec::new();
+        if privileges.moderator {
+            modes.push(RoomMode::Moderator(user.nick.clone(), true));
+        }
+        if privileges.voiced {
+            modes.push(RoomMode::Voice(user.nick.clone(), true));
+        }
+        self.show_server_modes(room, &modes);
+
+        if away_text(user).is_some()
+            && let Some(line) = self.away_line(user)
+        {
+            self.out.send(&line);
+        }
+    }
+
+    /// Shows a change to the client's own user, which may have been made on another device.
     fn on_own_change(&mut self, user: &User, change: &UserChange) {
         let line = match change {
             UserChange::Renamed(_) => return self.rename(&user.nick),
@@ -225,6 +272,7 @@ impl Client {
         }
     }
 
+    /// The line that says whether a user is away, if the client has enabled `away-notify`.
     fn away_line(&self, user: &User) -> Option<Message> {
         if !self.has(Cap::AwayNotify) {
             return None;
@@ -232,6 +280,7 @@ impl Client {
         Some(with_reason(self.user_line(user, "AWAY"), away_text(user).unwrap_or_default()))
     }
 
+    /// The line with a user's new real name, if the client has enabled `setname`.
     fn real_name_line(&self, user: &User) -> Option<Message> {
         if !self.has(Cap::SetName) {
             return None;
@@ -239,6 +288,8 @@ impl Client {
         Some(self.user_line(user, "SETNAME").text(&user.profile.real_name))
     }
 
+    /// The line with a user's login name, if they have one and the client has enabled
+    /// `account-notify`.
     fn account_line(&self, user: &User) -> Option<Message> {
         if !self.has(Cap::AccountNotify) {
             return None;
@@ -248,6 +299,7 @@ impl Client {
     }
 }
 
+/// Adds `reason` as a line's last parameter, unless it is empty.
 fn with_reason(line: Message, reason: &str) -> Message {
     if reason.is_empty() { line } else { line.text(reason) }
 }

@@ -1,7 +1,13 @@
-//! The messages that the server has not acknowledged yet.
+//! Keeps the client's messages until the server has acknowledged them, and resends those that the
+//! server was too busy for.
 //!
-//! Once the server refuses a message as busy, it also refuses the later ones until that one returns.
-//! So when all are answered, the refused ones are sent again in order. The client is not read meanwhile.
+//! A connection submits a message and goes on to the client's next line, so several messages can be
+//! *in flight*. The server answers each with `Sent` or a refusal. A refusal is final, unless its
+//! reason is that the server is busy, as when the client exceeds the rate limit.
+//!
+//! After refusing one message as busy, the server also refuses all later ones until that message is
+//! sent again. So the connection waits until all are answered, and then resends the refused ones in
+//! order. It doesn't read from the client meanwhile, which slows the client down.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -26,21 +32,26 @@ const RETRY_DELAY_MIN: Duration = Duration::from_millis(50);
 #[derive(Debug, Default)]
 pub(super) struct Outbox {
     messages: VecDeque<Unacknowledged>,
-    /// When to resend the refused ones, if there are any.
+    /// When to resend the messages that were refused as busy, as a time since the connection began.
+    /// It is `None` if there are no such messages.
     retry_at: Option<Duration>,
 }
 
+/// A message that is in flight or waits to be resent.
 #[derive(Debug)]
 struct Unacknowledged {
     id: RequestId,
     request: Request,
-    /// The target for replies. A notice has none, because it is never answered.
+    /// The channel or nick that the message is addressed to, for replies to the client. It is
+    /// `None` for a `NOTICE`, which IRC forbids replying to.
     target: Option<String>,
+    /// Whether the server has refused the message as busy since it was last submitted.
     is_refused: bool,
 }
 
 impl Outbox {
-    pub(super) const fn is_throttled(&self) -> bool {
+    /// Whether any message was refused as busy and has not been resent yet.
+    pub(super) const fn must_resend(&self) -> bool {
         self.retry_at.is_some()
     }
 
@@ -48,16 +59,18 @@ impl Outbox {
         self.messages.iter().position(|message| message.id == id)
     }
 
-    fn remove(&mut self, index: usize) -> Option<String> {
+    fn remove(&mut self, index: usize) -> Option<Unacknowledged> {
         let message = self.messages.remove(index);
         if self.messages.is_empty() {
+            // Free the buffer, so that an idle connection has none.
             self.messages = VecDeque::new();
         }
-        message?.target
+        message
     }
 }
 
-/// The reply to a message that the server rejected.
+/// Converts the server's rejection of a message for `target` to an IRC error. Other errors are
+/// returned unchanged.
 pub(super) fn cannot_send(error: Error, target: &str) -> Error {
     let Error::Rejected(rejection) = error else { return error };
     match rejection.why {
@@ -68,7 +81,8 @@ pub(super) fn cannot_send(error: Error, target: &str) -> Error {
 }
 
 impl<H: Host> Connection<H> {
-    /// Sends a message without waiting for its acknowledgement.
+    /// Sends a message without waiting for its acknowledgement. It first waits for room in the
+    /// outbox. `target` is the message's channel or nick, or `None` for a `NOTICE`.
     pub(super) async fn submit_message(
         &mut self,
         id: RequestId,
@@ -88,20 +102,23 @@ impl<H: Host> Connection<H> {
         self.wait_for_outbox(0).await
     }
 
-    /// Waits until at most this many messages are in flight, and none has to be resent.
-    async fn wait_for_outbox(&mut self, most: usize) -> Outcome {
+    /// Handles items and resends refused messages, until at most `count_max` messages are in flight
+    /// and none has to be resent. Closes the connection if the outbox doesn't shrink for
+    /// [`REQUEST_LIMIT`].
+    async fn wait_for_outbox(&mut self, count_max: usize) -> Outcome {
         let mut deadline = Duration::MAX;
-        let mut fewest = usize::MAX;
+        let mut lowest_count = usize::MAX;
         loop {
             let outbox = &mut self.messages.outbox;
-            if outbox.messages.len() <= most && !outbox.is_throttled() {
+            if outbox.messages.len() <= count_max && !outbox.must_resend() {
                 return Ok(());
             }
 
+            // The first round sets the deadline, and any progress postpones it.
             let now = self.host.elapsed();
-            if outbox.messages.len() < fewest {
+            if outbox.messages.len() < lowest_count {
                 deadline = now + REQUEST_LIMIT;
-                fewest = outbox.messages.len();
+                lowest_count = outbox.messages.len();
             }
 
             if deadline <= now {
@@ -109,8 +126,9 @@ impl<H: Host> Connection<H> {
                 return Err(Error::Closing(reason.into()));
             }
 
-            let is_answered = outbox.messages.iter().all(|message| message.is_refused);
-            let retry_at = outbox.retry_at.filter(|_| is_answered);
+            // Resending must wait until the server has answered every message.
+            let are_all_refused = outbox.messages.iter().all(|message| message.is_refused);
+            let retry_at = outbox.retry_at.filter(|_| are_all_refused);
             if retry_at.is_some_and(|at| at <= now) {
                 outbox.retry_at = None;
                 for message in &mut outbox.messages {
@@ -123,17 +141,23 @@ impl<H: Host> Connection<H> {
         }
     }
 
+    /// Removes an acknowledged message. If it was a direct message to a user who is away, the
+    /// client is told so.
     pub(super) fn on_sent(&mut self, sent: &Sent, delivery: &Delivery) {
         let outbox = &mut self.messages.outbox;
-        let target = outbox.position(sent.request).and_then(|index| outbox.remove(index));
-        if let Some(user) = target.and(sent.to).and_then(|account| delivery.user(account))
+        let Some(index) = outbox.position(sent.request) else { return };
+        let Some(message) = outbox.remove(index) else { return };
+
+        let is_notice = message.target.is_none();
+        if !is_notice
+            && let Some(user) = sent.to.and_then(|recipient| delivery.user(recipient))
             && let Some(text) = away_text(user)
         {
             self.client.reply(RPL_AWAY, &[&names::nick(&user.nick)], text);
         }
     }
 
-    /// Handles a refusal if it is about a message, and returns whether it was.
+    /// Handles a refusal if it is about a message in the outbox, and returns whether it was.
     pub(super) fn on_refused(&mut self, refused: &Refused) -> bool {
         let outbox = &mut self.messages.outbox;
         let Some(index) = outbox.position(refused.request) else { return false };
@@ -142,11 +166,14 @@ impl<H: Host> Connection<H> {
             let delay = Duration::from_millis(rejection.retry_ms.into()).max(RETRY_DELAY_MIN);
             outbox.retry_at.get_or_insert(self.host.elapsed() + delay);
             outbox.messages[index].is_refused = true;
-        } else if let Some(target) = outbox.remove(index) {
-            // Only an error that closes the connection is returned, and this is none.
-            let _ = self
-                .client
-                .report("PRIVMSG", Err(cannot_send(Error::Rejected(rejection), &target)));
+            return true;
+        }
+
+        let removed = outbox.remove(index);
+        if let Some(target) = removed.and_then(|message| message.target) {
+            let error = cannot_send(Error::Rejected(rejection), &target);
+            // `report` only fails for an error that closes the connection, which this is not.
+            let _ = self.client.report("PRIVMSG", Err(error));
         }
         true
     }

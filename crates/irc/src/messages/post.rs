@@ -2,6 +2,13 @@
 //!
 //! A post describes something that is shown in a conversation, such as a message, an edit or a
 //! reaction. It is the same for every client. The `render` module turns it into one client's lines.
+//!
+//! Posts come from messages, from updates such as edits, and from *signals*, which IRC clients send
+//! each other and servers never store. A post can have *client tags*: IRC tags whose keys start
+//! with `+`, and which pass from one client to the others. A message from IRC is stored with its
+//! tags.
+//!
+//! *IRC text* has IRC's formatting codes, whereas *stored text* has Markdown.
 
 use chatty_protocol::event::{Body, Identity};
 use chatty_protocol::features::FeatureUpdate as _;
@@ -20,28 +27,32 @@ use super::{formatting, msgid};
 use crate::line::{TAGS_BYTES_MAX, parse_tags};
 use crate::names;
 
-/// The stored tag with the text as an IRC client sent it, if the stored text differs.
+/// The tag in which a message stores the IRC text that its author sent, if the stored text differs.
+/// It lets other IRC clients see formatting that Markdown lacks, such as colors.
 pub(super) const ORIGINAL_TAG: &str = "original";
 /// The tags that name the message that is replied or reacted to. Clients know one or the other.
 pub(super) const REPLY_TAGS: [&str; 2] = ["+draft/reply", "+reply"];
 pub(super) const REACT_TAG: &str = "+draft/react";
 pub(super) const UNREACT_TAG: &str = "+draft/unreact";
-pub(super) const TYPING_TAG: (&str, &str) = ("+typing", "active");
+pub(super) const TYPING_TAG: &str = "+typing";
+/// The value of [`TYPING_TAG`] while the user is typing.
+pub(super) const TYPING_ACTIVE: &str = "active";
 
 /// A message, or something else that a user did in a conversation.
 #[derive(Debug)]
 pub(crate) struct Post {
     pub(super) room: RoomId,
     pub(super) author: Author,
-    /// The recipient of a direct message and their nick, if the item names them.
-    pub(super) recipient: Option<(AccountId, String)>,
-    /// Its ID and its time in Unix milliseconds. A typing indicator has neither.
-    pub(super) stamp: Option<(Mid, u64)>,
-    /// A message's position.
+    /// The recipient in a direct conversation, if the item names them.
+    pub(super) recipient: Option<Recipient>,
+    /// The post's ID and time. A typing indicator and an app's private reply have none.
+    pub(super) stamp: Option<Stamp>,
+    /// The position in the room's timeline. Only a stored message has one.
     pub(super) key: Option<Key>,
-    /// Its client-only tags.
+    /// The keys and unescaped values of the client tags.
     pub(super) tags: Vec<(String, String)>,
     pub(super) content: Content,
+    /// The rendered lines, which clients with the same capabilities share.
     pub(super) cache: Cache,
 }
 
@@ -51,23 +62,41 @@ pub(super) struct Author {
     pub(super) account: AccountId,
     /// Their `nick!user@host`.
     pub(super) source: String,
+    /// The name that they log in with, escaped like a nick. `None` if they have not registered.
     pub(super) login: Option<String>,
     pub(super) is_bot: bool,
 }
 
-/// The kind of a post. All texts are IRC's text, and safe to send.
+/// The user that a post in a direct conversation is addressed to.
+#[derive(Debug)]
+pub(super) struct Recipient {
+    pub(super) account: AccountId,
+    pub(super) nick: String,
+}
+
+/// The ID and the time of a post.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Stamp {
+    pub(super) mid: Mid,
+    /// The time in Unix milliseconds.
+    pub(super) time_ms: u64,
+}
+
+/// What a post shows. All texts are IRC text, without control characters that could harm a client.
 #[derive(Debug)]
 pub(super) enum Content {
-    /// A message, and its identity if it has a file to link to.
-    Text(Manner, String, Option<Identity>),
-    /// A CTCP request or reply, without its delimiters.
+    /// A message, or a notice that stands for something that IRC lacks, such as an edit. If the
+    /// message has a file, `file_link` identifies the message for a link to the web app.
+    Text { manner: Manner, text: String, file_link: Option<Identity> },
+    /// A client-to-client (CTCP) request or reply, such as `VERSION`, without its delimiters.
     Ctcp { is_reply: bool, text: String },
-    /// Only tags, and possibly a notice for clients that get no tags.
-    Tags(Option<String>),
-    /// A deleted message, and a notice for clients that can't remove it.
-    Deletion(MessageRef, String),
-    /// Why the author is about to delete a message.
-    DeletionReason(MessageRef, String),
+    /// Nothing but the post's tags. A client that can't receive tags gets `notice`, if there is
+    /// one.
+    Tags { notice: Option<String> },
+    /// The deletion of `message`. A client that can't remove messages gets `notice`.
+    Deletion { message: MessageRef, notice: String },
+    /// The reason why the post's author is about to delete `message`.
+    DeletionReason { message: MessageRef, reason: String },
 }
 
 impl Post {
@@ -83,39 +112,48 @@ impl Post {
         }
     }
 
-    fn new(room: RoomId, author: Author, stamp: Option<(Mid, u64)>, content: Content) -> Self {
+    fn new(room: RoomId, author: Author, stamp: Option<Stamp>, content: Content) -> Self {
         let tags = Vec::new();
         let cache = Cache::default();
         Self { room, author, recipient: None, stamp, key: None, tags, content, cache }
     }
 
-    fn of_message(message: &Line, user: &impl Fn(AccountId) -> User) -> Option<Self> {
-        let event = &message.event;
-        let (name, text, recipient) = match event.body()? {
+    /// The post for a timeline entry, or `None` if the entry is not a message.
+    fn of_message(entry: &Line, user: &impl Fn(AccountId) -> User) -> Option<Self> {
+        let event = &entry.event;
+        let (author_name, marked_text, recipient) = match event.body()? {
             Body::Msg(body) => (body.nick, body.text, None),
             Body::Direct(body) => {
-                let recipient = user(body.to);
-                let name = if recipient.online { recipient.nick } else { body.to_nick };
-                (body.nick, body.text, Some((body.to, names::nick(&name))))
+                // Use the recipient's current name if they are online, or else the stored one.
+                let to = user(body.to);
+                let to_name = if to.online { to.nick } else { body.to_nick };
+                let recipient = Recipient { account: body.to, nick: names::nick(&to_name) };
+                (body.nick, body.text, Some(recipient))
             }
             _ => return None,
         };
 
-        let manner = event.trailing_fields().manner;
-        let details = event.details();
-        let (manner, text) =
-            manner.unmarked(&text).map_or((Manner::Said, &*text), |unmarked| (manner, unmarked));
-        let mut tags = client_tags(&details.tags);
+        // An action or a notice is stored with a prefix, such as `/me `. If the text lacks the
+        // prefix, it is an ordinary message (`Manner::Said`).
+        let stored_manner = event.trailing_fields().manner;
+        let (manner, stored_text) = match stored_manner.unmarked(&marked_text) {
+            Some(unmarked) => (stored_manner, unmarked),
+            None => (Manner::Said, &*marked_text),
+        };
 
-        let mut text =
-            original_text(&details.tags, text).unwrap_or_else(|| formatting::from_stored(text));
+        let details = event.details();
+        let mut tags = parse_client_tags(&details.tags);
+        let mut text = original_text(&details.tags, stored_text)
+            .unwrap_or_else(|| formatting::from_stored(stored_text));
         if event.actor.is_webhook() {
             text = formatting::from_markdown(&text);
         }
 
         if let Some(parent) = details.reply.map(|reply| reply.parent) {
-            // Few clients show replies, so IRC users address each other by name.
-            if details.tags.is_empty() && manner == Manner::Said && recipient.is_none() {
+            // Few IRC clients show replies, so put the parent's author in front, as IRC users do
+            // themselves: `bob: yes`. A reply from IRC always has tags, and is left as it is.
+            let is_from_irc = !details.tags.is_empty();
+            if !is_from_irc && manner == Manner::Said && recipient.is_none() {
                 let nick = nick_of(&user(parent.author).nick, parent.author);
                 if parent.author != event.actor && !text.contains(&nick) {
                     text = format!("{nick}: {text}");
@@ -124,26 +162,31 @@ impl Post {
             tags.retain(|(key, _)| !REPLY_TAGS.contains(&key.as_str()));
             tags.extend(reply_tags(parent));
         }
-        let content = Content::Text(manner, text, details.file.and(message.identity()));
+
+        let file_link = if details.file.is_some() { entry.identity() } else { None };
+        let content = Content::Text { manner, text, file_link };
 
         // Use the time of the message's position, so that times are in the order of the history.
-        let stamp = Some((event.mid, event.hlc.ms()));
-        let post = Self::new(event.room, Author::new(user(event.actor), &name), stamp, content);
-        Some(Self { recipient, key: Some(message.key()), tags, ..post })
+        let stamp = Stamp { mid: event.mid, time_ms: event.hlc.ms() };
+        let author = Author::new(user(event.actor), &author_name);
+        let post = Self::new(event.room, author, Some(stamp), content);
+        Some(Self { recipient, key: Some(entry.key()), tags, ..post })
     }
 
+    /// The post for a feature's update, or `None` if the update shows nothing in a conversation.
     fn of_update(update: &RawUpdate, user: &impl Fn(AccountId) -> User) -> Option<Self> {
         if let Some(typing) = Typing::read(update) {
             let author = Author::new(user(typing.account), &typing.nick);
-            let tags = vec![(TYPING_TAG.0.into(), TYPING_TAG.1.into())];
-            let post = Self::new(typing.room, author, None, Content::Tags(None));
+            let tags = vec![(TYPING_TAG.into(), TYPING_ACTIVE.into())];
+            let post = Self::new(typing.room, author, None, Content::Tags { notice: None });
             return Some(Self { tags, ..post });
         }
 
+        // An app's reply with no text only removes an earlier reply, which IRC can't do.
         if let Some(reply) = PrivateReply::read(update).filter(|reply| !reply.text.is_empty()) {
             let text = format!("(only you can see this) {}", formatting::from_stored(&reply.text));
             let author = Author::new(user(reply.app), &reply.nick);
-            let content = Content::Text(Manner::Notice, text, None);
+            let content = Content::Text { manner: Manner::Notice, text, file_link: None };
             return Some(Self::new(reply.room, author, None, content));
         }
 
@@ -155,60 +198,76 @@ impl Post {
 
     fn of_signal(received: SignalReceived, user: &impl Fn(AccountId) -> User) -> Self {
         let SignalReceived { room, from, nick, to, mid, time_ms, signal } = received;
-        let one_line = |text: &str| text.replace(char::is_control, "");
+        let without_controls = |text: &str| text.replace(char::is_control, "");
         let (tags, content) = match signal {
-            Signal::Tags(tags) => (client_tags(&tags), Content::Tags(None)),
+            Signal::Tags(tags) => (parse_client_tags(&tags), Content::Tags { notice: None }),
             Signal::Ctcp { is_reply, text } => {
-                (Vec::new(), Content::Ctcp { is_reply, text: one_line(&text) })
+                (Vec::new(), Content::Ctcp { is_reply, text: without_controls(&text) })
             }
-            Signal::DeletionReason(message, text) => {
-                (Vec::new(), Content::DeletionReason(message, one_line(&text)))
+            Signal::DeletionReason(message, reason) => {
+                (Vec::new(), Content::DeletionReason { message, reason: without_controls(&reason) })
             }
         };
-        let recipient = to.map(|to| (to, names::nick(&user(to).nick)));
-        let post = Self::new(room, Author::new(user(from), &nick), Some((mid, time_ms)), content);
+
+        let recipient =
+            to.map(|account| Recipient { account, nick: names::nick(&user(account).nick) });
+        let author = Author::new(user(from), &nick);
+        let post = Self::new(room, author, Some(Stamp { mid, time_ms }), content);
         Self { recipient, tags, ..post }
     }
 
-    /// The post for an edit, a deletion or a reaction.
+    /// The post for an edit, a deletion or a reaction, or `None` if there is nothing to report. The
+    /// post's author is the user who acted. The *writer* is the author of the affected message.
     fn of_message_update(update: MessageUpdate, user: &impl Fn(AccountId) -> User) -> Option<Self> {
         let cause = update.cause?;
         let message = MessageRef::from(update.message);
-        let writer = nick_of(&user(message.author).nick, message.author);
-        let is_own = message.author == cause.account;
-        let which =
-            if is_own { "their message".into() } else { format!("a message from {writer}") };
+        let writer_nick = nick_of(&user(message.author).nick, message.author);
+        let is_by_writer = message.author == cause.account;
+        let which_message = if is_by_writer {
+            "their message".into()
+        } else {
+            format!("a message from {writer_nick}")
+        };
 
         let mut tags = Vec::from(reply_tags(message));
         let content = match cause.action {
             MessageAction::Edited => {
                 let edit = update.annotations.edit?;
-                // Each piece of a streamed answer would repeat all before it.
+                // An app streams an answer as a series of edits, each with the whole text so far.
+                // Show only the complete answer, which has a layout or buttons.
                 let is_complete = edit.extensions.layout().is_some() || !edit.buttons.is_empty();
                 if edit.extensions.is_streamed() && !is_complete {
                     return None;
                 }
-                let text = formatting::from_stored(&edit.text);
-                Content::Text(Manner::Notice, format!("edited {which}: {text}"), None)
+                let new_text = formatting::from_stored(&edit.text);
+                let text = format!("edited {which_message}: {new_text}");
+                Content::Text { manner: Manner::Notice, text, file_link: None }
             }
             MessageAction::Deleted => {
                 tags.clear();
-                Content::Deletion(message, format!("deleted {which}"))
+                Content::Deletion { message, notice: format!("deleted {which_message}") }
             }
             MessageAction::Reacted { emoji, added } => {
-                let notice = format!("reacted with {} to {which}", formatting::from_stored(&emoji));
+                let notice =
+                    format!("reacted with {} to {which_message}", formatting::from_stored(&emoji));
                 let tag = if added { REACT_TAG } else { UNREACT_TAG };
                 tags.push((tag.into(), emoji));
-                Content::Tags(added.then_some(notice))
+                Content::Tags { notice: added.then_some(notice) }
             }
             _ => return None,
         };
 
+        // The update names no recipient. But if one user of a direct conversation has acted on the
+        // other's message, the recipient must be the writer.
         let room = update.message.room;
-        let is_to_writer = !is_own && room == RoomId::direct(cause.account, message.author);
+        let is_to_writer = !is_by_writer && room == RoomId::direct(cause.account, message.author);
+        let recipient =
+            is_to_writer.then_some(Recipient { account: message.author, nick: writer_nick });
+
         let author = Author::new(user(cause.account), &cause.nick);
-        let post = Self::new(room, author, Some((cause.mid, cause.time_ms)), content);
-        Some(Self { recipient: is_to_writer.then_some((message.author, writer)), tags, ..post })
+        let stamp = Stamp { mid: cause.mid, time_ms: cause.time_ms };
+        let post = Self::new(room, author, Some(stamp), content);
+        Some(Self { recipient, tags, ..post })
     }
 }
 
@@ -217,7 +276,7 @@ impl Author {
     fn new(user: User, name: &str) -> Self {
         Self {
             account: user.account,
-            source: names::source(&plain_name(name, user.account), user.account),
+            source: names::source(&display_name(name, user.account), user.account),
             login: user.login.as_deref().map(names::nick),
             is_bot: user.profile.bot || user.account.is_bot(),
         }
@@ -228,16 +287,17 @@ impl Author {
     }
 }
 
-/// The text as an IRC client sent it, if the message's tags have it. It only counts while it
-/// matches the stored text that other clients show, so an edit makes it obsolete.
+/// The IRC text that a message's author sent, if `tags` has it. It is only used while it matches
+/// the `stored` text that other kinds of clients show, so an edit makes it obsolete.
 fn original_text(tags: &str, stored: &str) -> Option<String> {
     let (_, original) = parse_tags(tags).find(|(key, _)| key == ORIGINAL_TAG)?;
     let original = formatting::sanitize(&original);
     if formatting::to_stored(&original) == stored { Some(original) } else { None }
 }
 
-/// A name as one word. Webhooks and imported authors can have a user's name, so they are marked.
-fn plain_name(name: &str, account: AccountId) -> String {
+/// An author's name as one word. A webhook or an imported author can have the same name as a user,
+/// so theirs gets a suffix.
+fn display_name(name: &str, account: AccountId) -> String {
     let name = name.replace(|c: char| c.is_whitespace() || c.is_control(), "_");
     if account.is_webhook() {
         name + "[bot]"
@@ -248,24 +308,35 @@ fn plain_name(name: &str, account: AccountId) -> String {
     }
 }
 
+/// The nick under which IRC shows an author.
 fn nick_of(name: &str, account: AccountId) -> String {
-    names::nick(&plain_name(name, account))
+    names::nick(&display_name(name, account))
 }
 
+/// The tags by which a reply, an edit or a reaction refers to the message `parent`.
 fn reply_tags(parent: MessageRef) -> [(String, String); 2] {
     REPLY_TAGS.map(|key| (key.into(), msgid::format(parent)))
 }
 
-/// The client-only tags in a list, as far as they fit in a client's share of a line.
-fn client_tags(tags: &str) -> Vec<(String, String)> {
+/// Parses the client tags in an escaped list of tags. Once they reach the length that IRC allows
+/// for a client's tags, the rest are dropped.
+fn parse_client_tags(tags: &str) -> Vec<(String, String)> {
+    let mut parsed = Vec::new();
     let mut bytes = 0;
-    let fitting = tags.split(';').filter(|tag| tag.starts_with('+')).take_while(|tag| {
+    for tag in tags.split(';').filter(|tag| tag.starts_with('+')) {
+        // Each tag is followed by a separator.
         bytes += tag.len() + 1;
-        bytes < TAGS_BYTES_MAX
-    });
-    // A valid tag has its spaces and line endings escaped. Escaping them now would make the tag
-    // longer than was counted, so such a tag is dropped.
-    fitting.filter(|tag| !tag.contains([' ', '\r', '\n'])).flat_map(parse_tags).collect()
+        if bytes >= TAGS_BYTES_MAX {
+            break;
+        }
+
+        // A valid tag has its spaces and line endings escaped. Escaping them now would make the tag
+        // longer than was counted, so such a tag is dropped.
+        if !tag.contains([' ', '\r', '\n']) {
+            parsed.extend(parse_tags(tag));
+        }
+    }
+    parsed
 }
 
 #[cfg(test)]

@@ -1,4 +1,17 @@
-//! Renders a post in the form that a client's capabilities allow.
+//! Turns a [`Post`], such as a message or a reaction, into IRC lines for one client.
+//!
+//! The lines depend on the client's *capabilities*, which are the extensions of IRC that it has
+//! enabled. For example, a reaction is a `TAGMSG` for a client that can receive tags, and a
+//! `NOTICE` for any other. Each line names a *target*: the channel or nick that the post is
+//! addressed to.
+//!
+//! A text that is long or has line breaks is split into [`Part`]s, one for each IRC line. A client
+//! that supports *multiline batches* gets them between `BATCH +name` and `BATCH -name`, and can
+//! join them again. The other kind of batch here is a *history batch*, which groups earlier
+//! messages.
+//!
+//! In a busy room, many clients get exactly the same bytes. [`Post::shared_lines`] renders those
+//! once, and keeps them in the post's [`Cache`].
 
 use std::sync::OnceLock;
 
@@ -14,185 +27,226 @@ use crate::capabilities::Cap;
 use crate::client::{Client, timestamp};
 use crate::line::Message;
 
-/// The most lines that one message becomes. A note replaces the rest.
+/// The most lines that one message becomes. In a longer message, the last of them says how many are
+/// left out.
 const LINES_MAX: usize = 100;
-/// The capabilities that a message's lines depend on, outside a batch.
+/// The capabilities that decide which tags a message's lines have. Outside a batch, the lines
+/// depend on no others.
 const TAG_CAPS: [Cap; 3] = [Cap::ServerTime, Cap::AccountTag, Cap::MessageTags];
-/// What surrounds the text of an action.
-const ACTION: (&str, &str) = ("\x01ACTION ", "\x01");
-/// The least text in a line, however long its names are.
+/// What precedes and what follows the text of an action, which is IRC's `/me`.
+const ACTION_DELIMITERS: (&str, &str) = ("\x01ACTION ", "\x01");
+/// The least space that a part's text is given, however much of the line the names take.
 const PART_BYTES_MIN: usize = 64;
 
-/// A message's lines, rendered once for all clients that get the same.
-#[derive(Debug, Default)]
-pub(super) struct Cache(OnceLock<Box<Forms>>);
+/// Why a post is written to a client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// The post answers the client's current command, and so gets that command's label.
+    Reply,
+    /// The post is not itself a reply to a command.
+    Independent,
+}
 
+/// A message's rendered lines, which connections share. It is filled on demand.
 #[derive(Debug, Default)]
-struct Forms {
-    /// The target in them. After a room was renamed, clients know it under different names.
+pub(super) struct Cache(OnceLock<Box<Renderings>>);
+
+/// The ways in which a message has been rendered so far.
+#[derive(Debug, Default)]
+struct Renderings {
+    /// The target in all of the lines, which is that of the first client. Just after a room was
+    /// renamed, other clients may know it under a different name.
     target: String,
+    /// Whether the message fits in a single line, so that no client needs a multiline batch.
     is_one_line: OnceLock<bool>,
-    /// One for each combination of [`TAG_CAPS`].
+    /// The bytes for each combination of [`TAG_CAPS`]. The index has one bit for each capability.
     lines: [OnceLock<Vec<u8>>; 1 << TAG_CAPS.len()],
 }
 
-/// A part of a text that fits in one line.
+/// A part of a text that fits in one IRC line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Part<'a> {
     text: &'a str,
-    /// Whether it continues the previous part's line.
+    /// Whether this part continues the previous one, without a line break between them.
     continues: bool,
 }
 
 impl Post {
-    /// A message's lines for a client, unless it needs a form of its own.
+    /// The rendered lines of a stored message, from the cache. Returns `None` if the caller must
+    /// use [`Self::write`] instead: if the post is not a stored message, the cache is for another
+    /// target, or the client needs a multiline batch.
     pub(super) fn shared_lines(&self, client: &Client, target: &str) -> Option<&[u8]> {
+        // Only a stored message has a key.
         self.key?;
-        let forms = self
-            .cache
-            .0
-            .get_or_init(|| Box::new(Forms { target: target.into(), ..Forms::default() }));
-        let is_one_line =
-            || *forms.is_one_line.get_or_init(|| self.lines(client, target, None).len() == 1);
-        if forms.target != target || (takes_multiline(client) && !is_one_line()) {
+
+        let Cache(cache) = &self.cache;
+        let renderings = cache.get_or_init(|| {
+            Box::new(Renderings { target: target.into(), ..Renderings::default() })
+        });
+        if renderings.target != target {
             return None;
         }
+        if supports_multiline(client) {
+            let is_one_line =
+                *renderings.is_one_line.get_or_init(|| self.lines(client, target, None).len() == 1);
+            if !is_one_line {
+                return None;
+            }
+        }
 
-        let form = TAG_CAPS.iter().fold(0, |form, cap| 2 * form + usize::from(client.has(*cap)));
-        Some(forms.lines[form].get_or_init(|| {
+        let index = TAG_CAPS.iter().fold(0, |bits, cap| 2 * bits + usize::from(client.has(*cap)));
+        Some(renderings.lines[index].get_or_init(|| {
             let mut bytes = Vec::new();
-            self.lines(client, target, None).iter().for_each(|line| line.render(&mut bytes));
+            for line in self.lines(client, target, None) {
+                line.render(&mut bytes);
+            }
             bytes
         }))
     }
 
-    /// Writes it to a client, inside a batch of history if there is one. If `is_reply`, it answers
-    /// the current command.
+    /// Adds the post's lines to a client's output. `history_batch` is the name of the history batch
+    /// that they belong to, if any.
     pub(super) fn write(
         &self,
         client: &mut Client,
         target: &str,
-        batch: Option<&str>,
-        is_reply: bool,
+        history_batch: Option<&str>,
+        purpose: Purpose,
     ) {
         let mut lines = self.lines(client, target, None);
-        let is_multiline = lines.len() > 1 && takes_multiline(client) && self.is_plain_text();
+        let is_multiline = lines.len() > 1 && supports_multiline(client) && self.can_be_multiline();
         if is_multiline {
             let name = client.out.new_batch();
             lines = self.lines(client, target, Some(&name));
         }
 
-        let mut start = client.out.len();
+        let mut reply_start = client.out.len();
         let count = lines.len();
         for (index, mut line) in lines.into_iter().enumerate() {
+            // Of a multiline batch, only the opening and closing lines belong to the history batch.
             let is_last = index + 1 == count;
-            if let Some(batch) = batch.filter(|_| !is_multiline || index == 0 || is_last) {
+            let is_outermost = !is_multiline || index == 0 || is_last;
+            if is_outermost && let Some(batch) = history_batch {
                 line = line.tag("batch", batch);
             }
-
             client.out.send(&line);
-            if is_reply && (is_last || !is_multiline) {
-                client.out.mark_reply(start);
-                start = client.out.len();
+
+            // A whole multiline batch is one reply. Otherwise each line is a reply of its own.
+            if purpose == Purpose::Reply && (is_last || !is_multiline) {
+                client.out.mark_reply(reply_start);
+                reply_start = client.out.len();
             }
         }
     }
 
-    const fn is_plain_text(&self) -> bool {
-        matches!(self.content, Content::Text(Manner::Said | Manner::Notice, ..))
+    /// Whether a multiline batch can carry the post: an ordinary message or a notice, but no
+    /// action.
+    const fn can_be_multiline(&self) -> bool {
+        matches!(self.content, Content::Text { manner: Manner::Said | Manner::Notice, .. })
     }
 
-    /// Its lines, as a multiline batch if that has a name.
-    fn lines(&self, client: &Client, target: &str, multiline: Option<&str>) -> Vec<Message> {
+    /// The post's lines for a client. If `multiline_batch` is given, a text becomes a multiline
+    /// batch with that name.
+    fn lines(&self, client: &Client, target: &str, multiline_batch: Option<&str>) -> Vec<Message> {
         match &self.content {
-            Content::Text(manner, text, file) => {
-                let link = file.and_then(|message| link(client, message)).unwrap_or_default();
-                self.text_lines(client, target, *manner, &format!("{text}{link}"), multiline)
+            Content::Text { manner, text, file_link } => {
+                let link = file_link.and_then(|message| link(client, message)).unwrap_or_default();
+                self.text_lines(client, target, *manner, &format!("{text}{link}"), multiline_batch)
             }
             Content::Ctcp { is_reply, text } => {
                 let line = self.first_line(client, if *is_reply { "NOTICE" } else { "PRIVMSG" });
                 vec![line.param(target).text(format!("\x01{text}\x01"))]
             }
-            Content::Tags(_) if client.has(Cap::MessageTags) => {
+            Content::Tags { .. } if client.has(Cap::MessageTags) => {
                 vec![self.first_line(client, "TAGMSG").param(target)]
             }
-            Content::Tags(Some(notice)) => {
+            Content::Tags { notice: Some(notice) } => {
                 vec![self.line(client, "NOTICE").param(target).text(notice)]
             }
-            Content::Deletion(..) => {
-                self.deletion_line(client, target, "").into_iter().collect::<Vec<_>>()
+            Content::Deletion { .. } => {
+                let no_reason = "";
+                self.deletion_line(client, target, no_reason).into_iter().collect::<Vec<_>>()
             }
-            Content::Tags(None) | Content::DeletionReason(..) => Vec::new(),
+            Content::Tags { notice: None } | Content::DeletionReason { .. } => Vec::new(),
         }
     }
 
-    /// Its line if it is a deletion, with a reason that may be empty.
+    /// The line for a deletion, or `None` if the post is something else. It is a `REDACT` if the
+    /// client can remove messages, and otherwise a notice. `reason` may be empty.
     pub(super) fn deletion_line(
         &self,
         client: &Client,
         target: &str,
         reason: &str,
     ) -> Option<Message> {
-        let Content::Deletion(message, notice) = &self.content else { return None };
+        let Content::Deletion { message, notice } = &self.content else { return None };
         let redact = self.line(client, "REDACT").param(target).param(msgid::format(*message));
-        let line = self.line(client, "NOTICE").param(target);
+        let fallback = self.line(client, "NOTICE").param(target);
         Some(match (client.has(Cap::Redaction), reason) {
             (true, "") => redact,
             (true, reason) => redact.text(reason),
-            (false, "") => line.text(notice),
-            (false, reason) => line.text(format!("{notice}: {reason}")),
+            (false, "") => fallback.text(notice),
+            (false, reason) => fallback.text(format!("{notice}: {reason}")),
         })
     }
 
+    /// Splits a text into lines. They form a multiline batch if `multiline_batch` gives its name.
     fn text_lines(
         &self,
         client: &Client,
         target: &str,
         manner: Manner,
         text: &str,
-        multiline: Option<&str>,
+        multiline_batch: Option<&str>,
     ) -> Vec<Message> {
         let command = if manner == Manner::Notice { "NOTICE" } else { "PRIVMSG" };
-        let (open, close) = if manner == Manner::Done { ACTION } else { ("", "") };
-        let bare = Message::new(&self.author.source, command).param(target);
-        let mut parts = split(text, bare.space().saturating_sub(open.len() + close.len()));
-        if multiline.is_none() {
+        let is_action = manner == Manner::Done;
+        let (prefix, suffix) = if is_action { ACTION_DELIMITERS } else { ("", "") };
+
+        // Tags don't count towards a line's length, so the space is the same in every line.
+        let untagged = Message::new(&self.author.source, command).param(target);
+        let mut parts = split(text, untagged.space().saturating_sub(prefix.len() + suffix.len()));
+        if multiline_batch.is_none() {
+            // Only a multiline batch can carry a blank line.
             parts.retain(|part| !part.text.is_empty());
         }
 
         let note;
         if parts.len() > LINES_MAX {
-            note = format!("[{} more lines]", parts.len() - (LINES_MAX - 1));
-            parts.truncate(LINES_MAX - 1);
+            let kept = LINES_MAX - 1;
+            note = format!("[{} more lines]", parts.len() - kept);
+            parts.truncate(kept);
             parts.push(Part { text: &note, continues: false });
         }
 
-        let Some(batch) = multiline else {
+        let Some(batch) = multiline_batch else {
             let lines = parts.iter().enumerate().map(|(index, part)| {
                 let line = match index {
                     0 => self.first_line(client, command),
                     _ => self.with_client_tags(client, self.line(client, command)),
                 };
-                line.param(target).text(format!("{open}{}{close}", part.text))
+                line.param(target).text(format!("{prefix}{}{suffix}", part.text))
             });
             return lines.collect();
         };
 
-        let start =
+        // In a multiline batch, the opening line has the message's tags.
+        let opening =
             self.first_line(client, "BATCH").params([&format!("+{batch}"), MULTILINE, target]);
         let lines = parts.iter().map(|part| {
-            let line = bare.clone().tag("batch", batch).text(part.text);
+            let line = untagged.clone().tag("batch", batch).text(part.text);
             if part.continues { line.tag(CONCAT_TAG, "") } else { line }
         });
-        let end = Message::new(&self.author.source, "BATCH").param(format!("-{batch}"));
-        [start].into_iter().chain(lines).chain([end]).collect()
+        let closing = Message::new(&self.author.source, "BATCH").param(format!("-{batch}"));
+        [opening].into_iter().chain(lines).chain([closing]).collect()
     }
 
-    /// Starts a line with the tags about its author and its time.
+    /// Starts a line from the post's author, with the tags about the author and the post's time.
     fn line(&self, client: &Client, command: &str) -> Message {
         let mut line = Message::new(&self.author.source, command);
         if client.has(Cap::ServerTime) {
-            line = line.tag("time", &timestamp(self.stamp.map_or(client.now_ms, |(_, ms)| ms)));
+            let time_ms = self.stamp.map_or(client.now_ms, |stamp| stamp.time_ms);
+            line = line.tag("time", &timestamp(time_ms));
         }
         if let Some(login) = self.author.login.as_ref().filter(|_| client.has(Cap::AccountTag)) {
             line = line.tag("account", login);
@@ -200,55 +254,72 @@ impl Post {
         if self.author.is_bot && client.has(Cap::MessageTags) { line.tag("bot", "") } else { line }
     }
 
-    /// Starts the line that has all of its tags.
+    /// Starts a line that has all of the post's tags. Only the first line of a post has its
+    /// `msgid`.
     fn first_line(&self, client: &Client, command: &str) -> Message {
         let mut line = self.line(client, command);
-        if let Some((mid, _)) = self.stamp.filter(|_| client.has(Cap::MessageTags)) {
-            line = line.tag("msgid", &msgid::format(MessageRef::new(self.author.account, mid)));
+        if client.has(Cap::MessageTags)
+            && let Some(stamp) = self.stamp
+        {
+            let message = MessageRef::new(self.author.account, stamp.mid);
+            line = line.tag("msgid", &msgid::format(message));
         }
         self.with_client_tags(client, line)
     }
 
+    /// Adds the post's own tags, such as the one that marks a reply, if the client can receive
+    /// tags.
     fn with_client_tags(&self, client: &Client, line: Message) -> Message {
         let tags = self.tags.iter().filter(|_| client.has(Cap::MessageTags));
         tags.fold(line, |line, (key, value)| line.tag(key, value))
     }
 }
 
-const fn takes_multiline(client: &Client) -> bool {
+const fn supports_multiline(client: &Client) -> bool {
     client.has(Cap::Multiline) && client.has(Cap::Batch)
 }
 
-/// A space and the web app's link to a message, if there is a web app.
+/// The text to append to a message that has a file: a space, and a link to the message in the web
+/// app. Returns `None` if there is no web app.
 fn link(client: &Client, Identity { room, account, mid }: Identity) -> Option<String> {
     let web = client.settings.web_address.as_deref()?.trim_end_matches('/');
     Some(format!(" {web}/#message/{room}/{account}/{mid}"))
 }
 
-/// Splits IRC's text into parts of at most this many bytes: after a space if there is one near the
-/// end, and otherwise between two characters.
-fn split(text: &str, bytes: usize) -> Vec<Part<'_>> {
+/// Splits a text into parts of at most `bytes_max` bytes. A part also ends at each line break, and
+/// at each [`CONCAT`], which marks where an IRC client has split the line. A blank line becomes an
+/// empty part.
+fn split(text: &str, bytes_max: usize) -> Vec<Part<'_>> {
     let mut parts = Vec::new();
-    let bytes = bytes.max(PART_BYTES_MIN);
+    let bytes_max = bytes_max.max(PART_BYTES_MIN);
     for line in text.split('\n') {
-        let first = parts.len();
+        let count_before_line = parts.len();
         for mut rest in line.split(CONCAT) {
             while !rest.is_empty() {
-                let mut end = rest.floor_char_boundary(bytes);
-                if end < rest.len() {
-                    end =
-                        rest[..end].rfind(' ').filter(|at| *at > end / 2).map_or(end, |at| at + 1);
-                }
-                parts.push(Part { text: &rest[..end], continues: parts.len() > first });
+                let end = first_part_end(rest, bytes_max);
+                parts.push(Part { text: &rest[..end], continues: parts.len() > count_before_line });
                 rest = &rest[end..];
             }
         }
 
-        if parts.len() == first {
+        if parts.len() == count_before_line {
             parts.push(Part { text: "", continues: false });
         }
     }
     parts
+}
+
+/// The offset at which the first part of `text` ends. A text that doesn't fit is split after a
+/// space, unless that would leave the part half empty. Then it is split between two characters.
+fn first_part_end(text: &str, bytes_max: usize) -> usize {
+    let limit = text.floor_char_boundary(bytes_max);
+    if limit == text.len() {
+        return limit;
+    }
+    match text[..limit].rfind(' ') {
+        Some(space) if space > limit / 2 => space + 1,
+        _ => limit,
+    }
 }
 
 #[cfg(test)]
@@ -274,6 +345,7 @@ mod tests {
                 joined.push_str(if part.continues { "" } else { "\n" });
                 joined.push_str(part.text);
             }
+            // The loop has also put a line break before the first line.
             prop_assert_eq!(&joined[1..], text);
         }
     }
