@@ -1,4 +1,17 @@
-//! The backup file format: writing records, and reading them with full verification.
+//! Writes the records of a backup file, and reads them back with full verification.
+//!
+//! A backup is a line of magic bytes that names the format, followed by [`Record`]s, each preceded
+//! by its length. The records come in this order:
+//!
+//! - `Head` and `Setup` describe the server.
+//! - Each `Piece` holds consecutive events of one log.
+//! - Each `File` begins an attachment. For each of its *parts*, a `FilePart` record and the raw
+//!   bytes follow. The parts are a list of hashes, an optional thumbnail, and the pieces of the
+//!   content. If the server could not read a part, `FileMissing` ends the attachment early.
+//! - `End` holds the hash of everything before it.
+//!
+//! [`RecordWriter`] encodes the records. [`scan`] verifies them and passes their contents on, for
+//! example to a restore. [`verify`] only verifies them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -14,24 +27,27 @@ use chatty_runtime::system::files::FileError;
 
 use super::{BackupError, MAGIC, OLDER_MAGIC, Record, Setup, Source};
 
-/// The maximum size of a record: one piece plus one event, with room for the encoding.
+/// The maximum size of a record: a full [`Record::Piece`] plus one event, with room for the
+/// encoding.
 const RECORD_BYTES_MAX: u32 = 1024 * 1024;
 
 /// Encodes records and hashes the bytes written.
 pub(super) struct RecordWriter<T> {
-    /// The consumer, which takes bytes and returns whether it wants more.
-    take: T,
+    /// Receives the encoded bytes, and returns whether it wants more.
+    consumer: T,
+    /// The hash of all bytes written so far.
     hasher: blake3::Hasher,
     /// The magic bytes, until they are written.
     magic: Option<&'static [u8]>,
 }
 
 impl<T: FnMut(Vec<u8>) -> bool> RecordWriter<T> {
-    pub(super) fn new(take: T, magic: &'static [u8]) -> Self {
-        Self { take, hasher: blake3::Hasher::new(), magic: Some(magic) }
+    pub(super) fn new(consumer: T, magic: &'static [u8]) -> Self {
+        Self { consumer, hasher: blake3::Hasher::new(), magic: Some(magic) }
     }
 
-    /// Writes a record. Returns whether the consumer wants more.
+    /// Writes a record, preceded by the magic bytes if it is the first. Returns whether the
+    /// consumer wants more.
     pub(super) fn put(&mut self, record: &Record) -> bool {
         let mut bytes = self.magic.take().map_or_else(Vec::new, <[u8]>::to_vec);
         let body = chatty_core::types::to_bytes(record);
@@ -41,13 +57,14 @@ impl<T: FnMut(Vec<u8>) -> bool> RecordWriter<T> {
         self.put_raw(bytes)
     }
 
-    /// Like [`Self::put`], but writes the bytes without a length, because the reader knows it.
+    /// Writes bytes without a length. This is for the parts of an attachment, whose lengths follow
+    /// from its `File` record. Returns whether the consumer wants more.
     pub(super) fn put_raw(&mut self, bytes: Vec<u8>) -> bool {
         self.hasher.update(&bytes);
-        (self.take)(bytes)
+        (self.consumer)(bytes)
     }
 
-    /// Adds the last record.
+    /// Writes the last record. `events` is the number of events in the backup.
     pub(super) fn end(&mut self, events: u64) {
         let hash = *self.hasher.finalize().as_bytes();
         self.put(&Record::End { events, hash });
@@ -62,17 +79,17 @@ pub struct Summary {
     pub setup: Option<Setup>,
     /// The server that was backed up.
     pub source: Source,
-    /// When it was taken, unix milliseconds.
+    /// When the backup was taken, in Unix milliseconds.
     pub taken_ms: u64,
-    /// The identity that held each server name.
+    /// Each server name, with the ID and the certificate generation of the server that had it.
     pub holders: Vec<(ServerName, ServerId, Generation)>,
-    /// Every server ID that appears in its events.
+    /// Every server ID that the backup mentions, in its header or in its events.
     pub servers: BTreeSet<ServerId>,
     /// The number of logs.
     pub logs: usize,
     /// The number of events.
     pub events: u64,
-    /// The size of the file.
+    /// The size of the backup in bytes.
     pub bytes: u64,
     /// The number of whole attachments.
     pub files: u64,
@@ -81,12 +98,13 @@ pub struct Summary {
 }
 
 impl Summary {
+    /// Whether the backup contains the cluster's secret keys.
     #[doc(hidden)]
     pub fn has_keys(&self) -> bool {
         self.setup.as_ref().is_some_and(|setup| setup.keys.is_some())
     }
 
-    /// What it holds, as in `12 events of 3 logs and 2 files`.
+    /// Describes what the backup holds, as in `12 events of 3 logs and 2 files`.
     #[doc(hidden)]
     pub fn contents(&self) -> String {
         let files = match self.files {
@@ -100,8 +118,10 @@ impl Summary {
 
 /// A verified portion of a backup.
 pub(super) enum Content<'a> {
+    /// Consecutive events of one log.
     Events(Vec<Entry>),
     FilePart(FilePart<'a>),
+    /// A message, and its attachment that the backup lacks in whole or in part.
     MissingFile(Identity, Box<Attachment>),
 }
 
@@ -114,6 +134,7 @@ pub(super) struct FilePart<'a> {
 }
 
 impl FilePart<'_> {
+    /// Whether this part is the last piece, and so completes the attachment.
     pub(super) fn is_last(&self) -> bool {
         self.part == Part::Piece(self.attachment.pieces() - 1)
     }
@@ -131,12 +152,13 @@ pub fn verify(file: &Path) -> Result<Summary, BackupError> {
 /// Like [`verify`], for any reader. `file` is only used in errors.
 ///
 /// # Errors
-/// What is wrong, and where.
-pub fn verify_from(file: &Path, from: impl Read) -> Result<Summary, BackupError> {
-    scan_records(RecordReader::new(file, from)?, |_| Ok(()))
+/// Describes the problem and its position.
+pub fn verify_from(file: &Path, input: impl Read) -> Result<Summary, BackupError> {
+    scan_records(RecordReader::new(file, input)?, |_| Ok(()))
 }
 
-/// The names of the files that are missing in one backup, and whole in an earlier one.
+/// Returns the names of the attachments that are missing in the `new` backup, and whole in the
+/// `earlier` one.
 pub(super) fn lost_files(new: &Path, earlier: &Path) -> Result<Vec<String>, BackupError> {
     let open = |file| File::open(file).map_err(FileError::new(file, "opening"));
     let mut missing = BTreeSet::new();
@@ -161,40 +183,45 @@ pub(super) fn lost_files(new: &Path, earlier: &Path) -> Result<Vec<String>, Back
     Ok(lost)
 }
 
-/// Reads a backup; `take` is given its contents as they are verified.
+/// Reads a whole backup from `opened`, and calls `visit` with each portion once that is verified.
+/// The scan can still fail afterwards. `file` is only used in errors.
 pub(super) fn scan(
     file: &Path,
     opened: File,
-    take: impl FnMut(Content<'_>) -> Result<(), BackupError>,
+    visit: impl FnMut(Content<'_>) -> Result<(), BackupError>,
 ) -> Result<Summary, BackupError> {
-    scan_records(RecordReader::new(file, BufReader::new(opened))?, take)
+    scan_records(RecordReader::new(file, BufReader::new(opened))?, visit)
 }
 
+/// Like [`scan`], for a reader that has already checked the magic bytes.
 fn scan_records<R: Read>(
-    mut from: RecordReader<R>,
-    mut take: impl FnMut(Content<'_>) -> Result<(), BackupError>,
+    mut reader: RecordReader<R>,
+    mut visit: impl FnMut(Content<'_>) -> Result<(), BackupError>,
 ) -> Result<Summary, BackupError> {
-    let (source, taken_ms, holders) = match from.next()? {
+    let (source, taken_ms, holders) = match reader.next_record()? {
         Some(Record::Head { source, taken_ms, holders }) => (source, taken_ms, holders),
-        Some(_) => return Err(from.damaged("the header is missing")),
-        None => return Err(from.truncated()),
+        Some(_) => return Err(reader.damaged("the header is missing")),
+        None => return Err(reader.truncated()),
     };
     let mut servers: BTreeSet<ServerId> = holders.iter().map(|(_, server, _)| *server).collect();
     servers.insert(source.server);
 
-    let mut chains: BTreeMap<Log, ChainVerifier> = BTreeMap::new();
+    // How far each log has been verified.
+    let mut verifiers: BTreeMap<Log, ChainVerifier> = BTreeMap::new();
     let mut setup = None;
     let mut event_count = 0_u64;
     let mut files = 0;
     let mut missing_files = 0;
     loop {
         // The hash in the last record covers everything before that record.
-        let hash_so_far = *from.hasher.finalize().as_bytes();
-        match from.next()? {
+        let hash_so_far = *reader.hasher.finalize().as_bytes();
+        match reader.next_record()? {
             Some(Record::Piece { log, base, events, chain }) => {
-                let walk = chains.entry(log).or_insert(ChainVerifier::START);
-                let entries = verify_piece(walk, log, base, events, chain)
-                    .map_err(|what| from.damaged(what))?;
+                let verifier = verifiers.entry(log).or_insert(ChainVerifier::START);
+                let entries = verify_piece(verifier, log, base, events, chain)
+                    .map_err(|what| reader.damaged(what))?;
+
+                // Each run of a server writes a `Boot` event, which names the server.
                 for entry in &entries {
                     if let Some(Body::Boot(boot)) = entry.event.body() {
                         servers.insert(boot.server);
@@ -202,30 +229,31 @@ fn scan_records<R: Read>(
                 }
 
                 event_count += entries.len() as u64;
-                take(Content::Events(entries))?;
+                visit(Content::Events(entries))?;
             }
             Some(Record::File { message, attachment }) => {
-                let is_whole = scan_file(&mut from, &message, &attachment, &mut take)?;
+                let is_whole = scan_file(&mut reader, &message, &attachment, &mut visit)?;
                 if is_whole {
                     files += 1;
                 } else {
                     missing_files += 1;
-                    take(Content::MissingFile(message, attachment))?;
+                    visit(Content::MissingFile(message, attachment))?;
                 }
             }
             Some(Record::FilePart | Record::FileMissing) => {
-                return Err(from.damaged("a part belongs to no attachment"));
+                return Err(reader.damaged("a part belongs to no attachment"));
             }
             Some(Record::End { events, hash }) => {
                 if hash != hash_so_far || events != event_count {
-                    return Err(from.damaged("checksum mismatch"));
+                    return Err(reader.damaged("checksum mismatch"));
                 }
-                if !from.is_at_end()? {
-                    return Err(from.damaged("unexpected data after the end"));
+                let has_trailing_data = reader.fill(&mut [0])? > 0;
+                if has_trailing_data {
+                    return Err(reader.damaged("unexpected data after the end"));
                 }
 
-                let logs = chains.len();
-                let bytes = from.at;
+                let logs = verifiers.len();
+                let bytes = reader.bytes_read;
                 return Ok(Summary {
                     setup,
                     source,
@@ -241,34 +269,35 @@ fn scan_records<R: Read>(
             }
             Some(Record::Setup(json)) => {
                 let parsed = serde_json::from_str(&json);
-                setup = Some(parsed.map_err(|_| from.damaged("the settings do not parse"))?);
+                setup = Some(parsed.map_err(|_| reader.damaged("the settings do not parse"))?);
             }
             Some(Record::Failed(reason)) => return Err(BackupError::Unfinished(reason)),
-            Some(Record::Head { .. }) => return Err(from.damaged("duplicate header")),
-            None => return Err(from.truncated()),
+            Some(Record::Head { .. }) => return Err(reader.damaged("duplicate header")),
+            None => return Err(reader.truncated()),
         }
     }
 }
 
-/// Checks that the events of a [`Record::Piece`] continue their log and end at `chain`, and
-/// advances `walk` past them. An error names the damage.
+/// Checks that the events of a [`Record::Piece`] continue their log, and advances `verifier` past
+/// them. `base` is the number of the first event, and `chain` is the log's hash after the last one.
+/// An error names the damage.
 fn verify_piece(
-    walk: &mut ChainVerifier,
+    verifier: &mut ChainVerifier,
     log: Log,
     base: u64,
     events: Vec<Arc<Event>>,
     chain: u64,
 ) -> Result<Vec<Entry>, &'static str> {
-    if events.is_empty() || base != walk.next {
+    if events.is_empty() || base != verifier.next {
         return Err("part of a log is missing");
     }
 
     let mut entries = Vec::with_capacity(events.len());
     for event in events {
-        entries.push(walk.follow(log, event).ok_or("an event is missing")?);
+        entries.push(verifier.follow(log, event).ok_or("an event is missing")?);
     }
 
-    if walk.chain != chain {
+    if verifier.chain != chain {
         return Err("events do not match their hash chain");
     }
     Ok(entries)
@@ -276,62 +305,68 @@ fn verify_piece(
 
 /// Reads the parts of an attachment, and returns whether all of them are there.
 fn scan_file<R: Read>(
-    from: &mut RecordReader<R>,
+    reader: &mut RecordReader<R>,
     message: &Identity,
     attachment: &Attachment,
-    take: &mut impl FnMut(Content<'_>) -> Result<(), BackupError>,
+    visit: &mut impl FnMut(Content<'_>) -> Result<(), BackupError>,
 ) -> Result<bool, BackupError> {
-    // This also bounds the length of its parts.
-    attachment.validate().map_err(|what| from.damaged(what))?;
+    // The validation also bounds the length of the parts, and thus the buffer below.
+    attachment.validate().map_err(|what| reader.damaged(what))?;
+
     let mut hashes = None;
     for part in attachment.parts() {
-        match from.next()? {
+        match reader.next_record()? {
             Some(Record::FilePart) => {}
             Some(Record::FileMissing) => return Ok(false),
-            Some(_) => return Err(from.damaged("part of an attachment is missing")),
-            None => return Err(from.truncated()),
+            Some(_) => return Err(reader.damaged("part of an attachment is missing")),
+            None => return Err(reader.truncated()),
         }
 
         let mut bytes = vec![0; attachment.part_len(part).unwrap_or(0)];
-        if from.fill(&mut bytes)? != bytes.len() {
-            return Err(from.truncated());
+        if reader.fill(&mut bytes)? != bytes.len() {
+            return Err(reader.truncated());
         }
 
+        // The first part lists the hashes against which the pieces are checked.
         if part == Part::Hashes {
             hashes = PieceHashes::verified(attachment, &bytes);
         }
-        if !hashes.as_ref().is_some_and(|hashes| hashes.matches(attachment, part, &bytes)) {
-            return Err(from.damaged("an attachment does not match its hash"));
+        let is_intact =
+            hashes.as_ref().is_some_and(|hashes| hashes.matches(attachment, part, &bytes));
+        if !is_intact {
+            return Err(reader.damaged("an attachment does not match its hash"));
         }
-        take(Content::FilePart(FilePart { message, attachment, part, bytes: &bytes }))?;
+        visit(Content::FilePart(FilePart { message, attachment, part, bytes: &bytes }))?;
     }
     Ok(true)
 }
 
 /// Reads the records of a file in order.
 struct RecordReader<R> {
+    /// The name of the input in errors.
     file: PathBuf,
-    from: R,
+    input: R,
+    /// The hash of all bytes read so far.
     hasher: blake3::Hasher,
-    /// How many bytes have been read.
-    at: u64,
+    bytes_read: u64,
 }
 
 impl<R: Read> RecordReader<R> {
-    fn new(file: &Path, from: R) -> Result<Self, BackupError> {
-        let mut records =
-            Self { file: file.to_owned(), from, hasher: blake3::Hasher::new(), at: 0 };
+    /// Reads and checks the magic bytes.
+    fn new(file: &Path, input: R) -> Result<Self, BackupError> {
+        let mut reader =
+            Self { file: file.to_owned(), input, hasher: blake3::Hasher::new(), bytes_read: 0 };
         let mut magic = [0; MAGIC.len()];
-        let is_whole = records.fill(&mut magic)? == magic.len();
+        let is_whole = reader.fill(&mut magic)? == magic.len();
         let is_known = magic == *MAGIC || OLDER_MAGIC.contains(&&magic);
         if !is_whole || !is_known {
             return Err(BackupError::NotABackup { file: file.to_owned() });
         }
-        Ok(records)
+        Ok(reader)
     }
 
-    /// The next record; `None` at the end of the file.
-    fn next(&mut self) -> Result<Option<Record>, BackupError> {
+    /// Reads the next record. Returns `None` at the end of the file.
+    fn next_record(&mut self) -> Result<Option<Record>, BackupError> {
         let mut length = [0; 4];
         match self.fill(&mut length)? {
             0 => return Ok(None),
@@ -349,38 +384,35 @@ impl<R: Read> RecordReader<R> {
             return Err(self.truncated());
         }
 
+        // The record must use up the whole body.
         match postcard::take_from_bytes(&body) {
             Ok((record, [])) => Ok(Some(record)),
             _ => Err(self.damaged("a record does not parse")),
         }
     }
 
-    /// Reads and hashes bytes until `to` is full or the file ends. Returns how many it has read.
-    fn fill(&mut self, to: &mut [u8]) -> Result<usize, BackupError> {
+    /// Reads and hashes bytes until `buffer` is full or the file ends. Returns their number.
+    fn fill(&mut self, buffer: &mut [u8]) -> Result<usize, BackupError> {
         let mut filled = 0;
-        while let Some(rest) = to.get_mut(filled..).filter(|rest| !rest.is_empty()) {
-            match self.from.read(rest) {
+        while let Some(rest) = buffer.get_mut(filled..).filter(|rest| !rest.is_empty()) {
+            match self.input.read(rest) {
                 Ok(0) => break,
-                Ok(more) => filled += more,
+                Ok(count) => filled += count,
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => return Err(FileError::new(&self.file, "reading")(error).into()),
             }
         }
 
-        self.hasher.update(to.get(..filled).unwrap_or_default());
-        self.at += filled as u64;
+        self.hasher.update(buffer.get(..filled).unwrap_or_default());
+        self.bytes_read += filled as u64;
         Ok(filled)
     }
 
-    fn is_at_end(&mut self) -> Result<bool, BackupError> {
-        Ok(self.fill(&mut [0])? == 0)
-    }
-
     fn damaged(&self, what: &'static str) -> BackupError {
-        BackupError::Damaged { file: self.file.clone(), at: self.at, what }
+        BackupError::Damaged { file: self.file.clone(), at: self.bytes_read, what }
     }
 
     fn truncated(&self) -> BackupError {
-        BackupError::Truncated { file: self.file.clone(), at: self.at }
+        BackupError::Truncated { file: self.file.clone(), at: self.bytes_read }
     }
 }

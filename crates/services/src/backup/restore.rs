@@ -1,6 +1,12 @@
-//! Restores a backup as the data of a new server. The server needs a new identity, so that the
-//! others count only what it has from now on. Under its old identity they would rely on events that
-//! the old disk had and the backup lacks.
+//! Restores a backup as the data of a new server.
+//!
+//! [`restore`] is for a cluster without a roster. Such a cluster has a fixed list of servers, and
+//! the operator keeps its certificate authority in the *cluster's folder*, which `init` created.
+//! The restored server needs a new *identity*, which is the server ID in its certificate. Under its
+//! old identity, the others would rely on events that the old disk had and the backup lacks.
+//!
+//! [`write_database`] does the actual writing. `chatty-server recover` uses it too, for a cluster
+//! with a roster, and `recover --drill` checks the result with [`read_back`].
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -8,15 +14,16 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
+use chatty_core::event::Identity;
 use chatty_core::id::ClusterId;
 use chatty_core::store::{Batch, NameHolder, Store};
+use chatty_core::types::file::Attachment;
 use chatty_runtime::files::folder::{self, FileFolder};
 use chatty_runtime::store::{FjallStore, roster_file};
 use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, FileError};
 
-use super::format::FilePart;
-use super::format::{Content, Summary, scan, verify};
+use super::format::{Content, FilePart, Summary, scan, verify};
 use super::{BackupError, attachments};
 use crate::check::CheckError;
 use crate::config::Config;
@@ -25,15 +32,17 @@ use crate::identity::credentials;
 use crate::init;
 
 /// The name of the database's folder while it is being written.
-const UNFINISHED: &str = "db.new";
-/// The data folder's identity file.
-const IDENTITY: &str = "identity.toml";
-/// The high-water mark beside the database.
-const HIGH_WATER_MARK: &str = "db.high";
+const UNFINISHED_DATABASE: &str = "db.new";
+/// The file that says which server the data folder belongs to.
+const IDENTITY_FILE: &str = "identity.toml";
+/// The file that records how many events the database had. A database with fewer has lost some.
+const HIGH_WATER_FILE: &str = "db.high";
 
-/// Restores a backup into a new server's empty data folder. The server's certificate was either
-/// issued for it already, or is issued here by the authority in the cluster's folder. The whole
-/// backup is verified before anything is changed.
+/// Restores the backup in the file `from` into a new server's empty data folder. The whole backup
+/// is verified before anything is changed.
+///
+/// With `cluster_dir`, the authority in that folder issues the server's new certificate. Without
+/// it, the server must have a new certificate already.
 ///
 /// # Errors
 /// See [`BackupError`]. If writing fails, the next restore starts over.
@@ -46,7 +55,9 @@ pub fn restore(
         return Err(BackupError::HasRoster { name: config.name.clone() });
     }
 
-    let summary = verify_file(from)?;
+    let summary = verify_regular_file(from)?;
+
+    // No other process may be using the data folder.
     data_dir::check_free(&config.data).map_err(CheckError::from)?;
     check_empty(&config.data)?;
     if let Some(dir) = cluster_dir {
@@ -59,13 +70,14 @@ pub fn restore(
         return Err(BackupError::IdentityNotNew { server: identity.server, slot: identity.slot });
     }
 
-    // An interrupted restore may have left this, for another identity.
-    let leftover = config.data.join(IDENTITY);
+    // An interrupted restore may have left an identity file that names another server.
+    let leftover = config.data.join(IDENTITY_FILE);
     files::remove(&leftover).map_err(FileError::new(&leftover, "removing"))?;
-    let data = DataDir::open(&config.data, &identity).map_err(CheckError::from)?;
+
+    let locked_folder = DataDir::open(&config.data, &identity).map_err(CheckError::from)?;
     let opened = fs::File::open(from).map_err(FileError::new(from, "opening"))?;
     let restored = write_database(&config.data, from, opened, &summary, Vec::new());
-    drop(data);
+    drop(locked_folder);
     restored
 }
 
@@ -77,8 +89,8 @@ fn issue_identity(config: &Config, dir: &Path, summary: &Summary) -> Result<(), 
     check_folder(config, dir, cluster)?;
 
     let issued = init::reissue(dir, config.name.as_str())?;
-    let held = credentials::load(config).map_err(CheckError::from)?;
-    if held.identity != issued {
+    let configured = credentials::load(config).map_err(CheckError::from)?;
+    if configured.identity != issued {
         return Err(BackupError::CertificateElsewhere {
             issued: init::Layout::of(dir).server(&config.name).cert(),
             wanted: config.certificate.clone(),
@@ -87,8 +99,8 @@ fn issue_identity(config: &Config, dir: &Path, summary: &Summary) -> Result<(), 
     Ok(())
 }
 
-/// Verifies a backup that is going to be restored, and therefore read again.
-fn verify_file(from: &Path) -> Result<Summary, BackupError> {
+/// Verifies a backup, which must be a regular file because the restore reads it a second time.
+fn verify_regular_file(from: &Path) -> Result<Summary, BackupError> {
     let is_unsuitable = match fs::metadata(from) {
         Ok(found) => !found.is_file(),
         // `-` means standard input. For any other path, `verify` reports the error.
@@ -100,8 +112,11 @@ fn verify_file(from: &Path) -> Result<Summary, BackupError> {
     verify(from)
 }
 
-/// Creates the database and the attachments of a locked data folder from a verified backup.
-/// Attachments that the backup lacks are taken from the backups in `others`.
+/// Creates the database and the attachments in the data folder `data`, which the caller has locked.
+///
+/// The backup is read from `opened`. `summary` is the result of verifying it, and `from` is its
+/// name in errors. Attachments that it lacks are taken from `other_backups`. Returns its summary,
+/// in which those attachments count as present.
 ///
 /// # Errors
 /// See [`BackupError`].
@@ -111,29 +126,33 @@ pub fn write_database(
     from: &Path,
     opened: fs::File,
     summary: &Summary,
-    others: Vec<fs::File>,
+    other_backups: Vec<fs::File>,
 ) -> Result<Summary, BackupError> {
-    let broken = |source| BackupError::Store { data: data.to_owned(), source };
-    let mark = data.join(HIGH_WATER_MARK);
+    let store_error = |source| BackupError::Store { data: data.to_owned(), source };
+
+    // A leftover high-water mark would make the new database look as if it had lost events.
+    let mark = data.join(HIGH_WATER_FILE);
     files::remove(&mark).map_err(FileError::new(&mark, "removing"))?;
 
     // Build the database under a temporary name, so that it appears atomically and last.
-    let new = data.join(UNFINISHED);
-    files::remove_folder(&new).map_err(FileError::new(&new, "removing"))?;
+    let unfinished = data.join(UNFINISHED_DATABASE);
+    files::remove_folder(&unfinished).map_err(FileError::new(&unfinished, "removing"))?;
+    let mut store =
+        as_owner_of(&unfinished, || FjallStore::open(&unfinished)).map_err(store_error)?;
 
-    let mut store = as_owner_of(&new, || FjallStore::open(&new)).map_err(broken)?;
-    let server_names = summary.holders.iter().map(|(server_name, server, generation)| NameHolder {
+    // Record which server has each name. A backup does not say which protocol version they use.
+    let holders = summary.holders.iter().map(|(server_name, server, generation)| NameHolder {
         slot: server_name.clone(),
         server: *server,
         generation: *generation,
         minor: None,
     });
-    let holders = Batch { slots: server_names.collect(), ..Batch::default() };
-    store.commit(&holders).map_err(broken)?;
+    let batch = Batch { slots: holders.collect(), ..Batch::default() };
+    store.commit(&batch).map_err(store_error)?;
 
-    let folder = FileFolder::in_data_folder(data);
-    let write = |part: &FilePart<'_>| {
-        attachments::restore(&folder, part).map_err(|error| {
+    let attachment_folder = FileFolder::in_data_folder(data);
+    let write_part = |part: &FilePart<'_>| {
+        attachments::restore(&attachment_folder, part).map_err(|error| {
             BackupError::from(FileError::new(&data.join(folder::NAME), "writing")(error))
         })
     };
@@ -141,44 +160,61 @@ pub fn write_database(
     let mut missing = BTreeMap::new();
     let mut restored = scan(from, opened, |content| match content {
         Content::Events(entries) => {
-            store.commit(&Batch { entries, ..Batch::default() }).map(drop).map_err(broken)
+            store.commit(&Batch { entries, ..Batch::default() }).map(drop).map_err(store_error)
         }
-        Content::FilePart(part) => write(&part),
+        Content::FilePart(part) => write_part(&part),
         Content::MissingFile(message, attachment) => {
             missing.insert(message, attachment);
             Ok(())
         }
     })?;
 
-    for other in others {
+    for other in other_backups {
         if missing.is_empty() {
             break;
         }
-
-        // Ignore the scan's own error. Each part is verified by itself, so a damaged backup still
-        // gives what precedes the damage.
-        let mut written = Ok(());
-        _ = scan(from, other, |content| {
-            if let Content::FilePart(part) = content
-                && written.is_ok()
-                && missing.get(part.message).is_some_and(|wanted| **wanted == *part.attachment)
-            {
-                written = write(&part);
-                if part.is_last() {
-                    missing.remove(part.message);
-                    restored.files += 1;
-                    restored.missing_files -= 1;
-                }
-            }
-            Ok(())
-        });
-        written?;
+        let found = restore_missing_files(from, other, &mut missing, write_part)?;
+        restored.files += found;
+        restored.missing_files -= found;
     }
 
     drop(store);
-    fs::rename(&new, data_dir::database(data)).map_err(FileError::new(&new, "renaming"))?;
+    fs::rename(&unfinished, data_dir::database(data))
+        .map_err(FileError::new(&unfinished, "renaming"))?;
     files::sync_folder(data).map_err(FileError::new(data, "writing"))?;
     Ok(restored)
+}
+
+/// Searches `other_backup` for the `missing` attachments, which are keyed by their messages, and
+/// passes their parts to `write_part`. Removes those that are now whole from `missing`, and returns
+/// their number. `from` is only a name for the scan's errors, which are ignored.
+fn restore_missing_files(
+    from: &Path,
+    other_backup: fs::File,
+    missing: &mut BTreeMap<Identity, Box<Attachment>>,
+    write_part: impl Fn(&FilePart<'_>) -> Result<(), BackupError>,
+) -> Result<u64, BackupError> {
+    let mut found = 0;
+    let mut write_result = Ok(());
+
+    // Only a failed write is an error. Each part is verified by itself, so a damaged backup still
+    // gives what precedes the damage.
+    _ = scan(from, other_backup, |content| {
+        if let Content::FilePart(part) = content
+            && write_result.is_ok()
+            && missing.get(part.message).is_some_and(|wanted| **wanted == *part.attachment)
+        {
+            write_result = write_part(&part);
+            if part.is_last() {
+                missing.remove(part.message);
+                found += 1;
+            }
+        }
+        Ok(())
+    });
+
+    write_result?;
+    Ok(found)
 }
 
 /// Checks everything that [`write_database`] wrote, by taking a backup of it and discarding that.
@@ -188,31 +224,35 @@ pub fn write_database(
 /// See [`BackupError`].
 #[doc(hidden)]
 pub fn read_back(data: &Path, restored: &Summary) -> Result<(Summary, u64), BackupError> {
-    let broken = |source| BackupError::Store { data: data.to_owned(), source };
+    let store_error = |source| BackupError::Store { data: data.to_owned(), source };
     let mut store =
-        chatty_runtime::store::open_to_read(&data_dir::database(data)).map_err(broken)?;
-    let loaded = store.load().map_err(broken)?;
-    let messages = loaded.sums.iter().map(|(_, sum)| sum.messages).sum();
-    let held = super::DiskSnapshot {
+        chatty_runtime::store::open_to_read(&data_dir::database(data)).map_err(store_error)?;
+    let loaded = store.load().map_err(store_error)?;
+
+    // Each room's checksum includes the number of its messages.
+    let messages = loaded.sums.iter().map(|(_, checksum)| checksum.messages).sum();
+    let snapshot = super::DiskSnapshot {
         vector: Arc::new(loaded.logs.iter().map(|log| (log.log, log.upto)).collect()),
         holders: loaded.slots,
     };
 
-    let folder = FileFolder::in_data_folder(data);
-    let summary = super::Destination::open(Path::new("/dev/null"))?.save(|to| {
+    // `save` verifies the bytes that pass through it. The settings don't matter for that.
+    let attachment_folder = FileFolder::in_data_folder(data);
+    let summary = super::Destination::open(Path::new("/dev/null"))?.save(|writer| {
         super::produce(
             &store.reader(),
-            &folder,
+            &attachment_folder,
             restored.source.clone(),
-            Default::default(),
-            &held,
-            |bytes| to.write_all(&bytes).is_ok(),
+            super::Setup::default(),
+            &snapshot,
+            |bytes| writer.write_all(&bytes).is_ok(),
         );
         Ok(())
     })?;
     Ok((summary, messages))
 }
 
+/// Checks that the backup belongs to the cluster that the server's `certificate` is for.
 fn check_cluster(summary: &Summary, certificate: ClusterId) -> Result<(), BackupError> {
     let backup = summary.source.cluster;
     if backup == certificate {
@@ -222,8 +262,8 @@ fn check_cluster(summary: &Summary, certificate: ClusterId) -> Result<(), Backup
     }
 }
 
-/// Checks, as far as possible, that this server belongs to the folder's cluster, because one of
-/// that cluster's certificates is about to be replaced.
+/// Checks that the server's present certificate belongs to `cluster`, whose folder `dir` is about
+/// to issue the new one. If the present certificate is unreadable, the check passes.
 fn check_folder(config: &Config, dir: &Path, cluster: ClusterId) -> Result<(), BackupError> {
     let Ok(pem) = files::read(&config.certificate) else { return Ok(()) };
     let Ok((identity, _)) = credentials::identity_of(&pem) else { return Ok(()) };
@@ -252,15 +292,16 @@ fn check_empty(data: &Path) -> Result<(), BackupError> {
         let name = entry.map_err(FileError::new(data, "reading"))?.file_name();
         let name = name.to_string_lossy();
 
-        // The identity file does not imply data: an interrupted restore leaves only that.
+        // Even the identity file does not imply data, because an interrupted restore leaves it.
         let harmless = [
             "lock",
             "control.sock",
             "control.sock.new",
-            IDENTITY,
+            IDENTITY_FILE,
             "identity.toml.new",
-            HIGH_WATER_MARK,
-            UNFINISHED,
+            HIGH_WATER_FILE,
+            UNFINISHED_DATABASE,
+            // The folder of the attachments.
             folder::NAME,
             // mkfs creates this on a dedicated volume.
             "lost+found",

@@ -1,7 +1,16 @@
-//! Scheduled backups. Each server saves its own in `backup.folder`, and keeps the last few.
+//! The task that takes scheduled backups. Each server saves its own in `backup.folder`, once in
+//! each *interval*, and keeps the last few. The task publishes a [`BackupStatus`], which monitoring
+//! and the `offsite` module read.
 //!
-//! A backup is *partial* if it lacks attachments that it should have. A *successor* is a chat that
-//! was recovered from this one, and whose backups are in the same folder.
+//! A backup is *partial* if it lacks attachments ("files") that its server should have had, and
+//! *complete* otherwise. An extra backup is taken if the latest complete one is damaged, or if a
+//! new one would have files or messages that the latest one lacks.
+//!
+//! A backup can include the cluster's secret *keys*, which the operator replaces after a theft.
+//! Each such replacement, and each restore, is a [`Recovery`] and starts a new *history* of the
+//! chat. A *successor* is a history that descends from this server's, and has backups in the same
+//! folder. It means that this server still has the replaced keys, or that somebody restored a copy
+//! of the chat, perhaps for practice.
 
 use std::fs;
 use std::path::Path;
@@ -13,7 +22,6 @@ use chatty_core::node::setting_table::{
 };
 use chatty_core::replica::Replica;
 use chatty_core::session::ServerState;
-
 use chatty_core::types::time::Now;
 use chatty_runtime::inbox::InboxSender;
 use chatty_runtime::system::files::{self, FileError};
@@ -22,24 +30,21 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::folder::backups_in;
-use super::folder::read_head;
+use super::folder::{backups_in, read_head};
 use super::format::lost_files;
 use super::series::{PARTIAL_MAX, Series};
 use super::setup::Coverage;
-use super::verify;
-use super::{BackupError, Destination, Source, backup};
+use super::{BackupError, Destination, Source, backup, verify};
 use crate::backup_status::{BackupStatus, Saved};
 use crate::config::Config;
 use crate::identity::new_keys;
-use crate::lineage::Lineage;
-use crate::lineage::Recovery;
+use crate::lineage::{Lineage, Recovery};
 
 /// How often the settings are checked.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How often the folder is checked.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
-/// How soon a failed backup or copy is tried again.
+/// How soon a failed backup or off-site copy is tried again.
 pub(super) const RETRY_INTERVAL: Duration = Duration::from_mins(5);
 /// How long a server that has just linked needs to learn which files its peers have.
 const FILE_LIST_DELAY: Duration = Duration::from_secs(2);
@@ -48,10 +53,14 @@ const FILE_LIST_DELAY: Duration = Duration::from_secs(2);
 /// checked at once.
 #[derive(Clone, PartialEq)]
 struct Schedule {
+    /// The folder and the names of this server's backups.
     series: Series,
+    /// All servers of the cluster.
     servers: Vec<ServerName>,
     interval: Duration,
+    /// How many complete backups to keep.
     keep: usize,
+    /// Whether new backups include the keys.
     with_keys: bool,
     /// Whether the keys are left out because they were replaced after the operator asked for them.
     /// Whoever stole the old keys may still be able to read the folder.
@@ -59,6 +68,7 @@ struct Schedule {
 }
 
 /// Takes backups whenever they are due, and publishes their `status`, until the server stops.
+/// `source` identifies this server, and `inbox` runs closures on its event loop.
 pub(crate) async fn run(
     config: Config,
     source: Source,
@@ -69,48 +79,55 @@ pub(crate) async fn run(
         Ok(lineage) => lineage,
         Err(error) => {
             tracing::error!("no backups are taken: {error}");
-            return status.send_modify(|status| status.is_overdue = true);
+            status.send_modify(|status| status.is_overdue = true);
+            return;
         }
     };
 
-    let mut followed = None;
-    let mut check_at = Instant::now();
+    let mut last_schedule = None;
+    let mut next_check = Instant::now();
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
+
+        // `Schedule::of` can't tell whether to withhold new keys until the replica has recorded
+        // when they were replaced.
         if new_keys::is_pending(&config.data) {
             continue;
         }
 
         let source = source.clone();
         let lineage = lineage.clone();
-        let read =
+        let request =
             inbox.request(|replica, _| (replica.state(), Schedule::of(replica, source, lineage)));
-        let Some((state, schedule)) = read.await else { return };
+        let Some((state, schedule)) = request.await else { return };
         if state == ServerState::CatchingUp {
             continue;
         }
-        if schedule == followed && Instant::now() < check_at {
+        if schedule == last_schedule && Instant::now() < next_check {
             continue;
         }
 
-        followed.clone_from(&schedule);
+        last_schedule.clone_from(&schedule);
         let Some(schedule) = schedule else {
             status.send_replace(BackupStatus::default());
             continue;
         };
 
-        let is_done = schedule.supervise(config.clone(), inbox.clone(), &status).await;
-        status.send_modify(|status| status.is_overdue = !is_done);
-        check_at = Instant::now() + if is_done { CHECK_INTERVAL } else { RETRY_INTERVAL };
+        let has_succeeded =
+            schedule.check_in_background(config.clone(), inbox.clone(), &status).await;
+        status.send_modify(|status| status.is_overdue = !has_succeeded);
+        next_check = Instant::now() + if has_succeeded { CHECK_INTERVAL } else { RETRY_INTERVAL };
     }
 }
 
 impl Schedule {
-    /// Returns `None` if scheduled backups are off.
+    /// Reads the schedule from the cluster settings. Returns `None` if scheduled backups are off.
     fn of(replica: &Replica, source: Source, lineage: Lineage) -> Option<Self> {
         let folder = replica.settings().stored.get(BACKUP_FOLDER)?.into();
         let values = replica.settings().effective();
         let wants_keys = values.switch(BACKUP_WITH_KEYS)?;
+
+        // `predates_keys` says whether the setting was last written before the keys were replaced.
         let withholds_keys =
             wants_keys && lineage.has_new_keys() && replica.predates_keys(BACKUP_WITH_KEYS);
         Some(Self {
@@ -123,80 +140,86 @@ impl Schedule {
         })
     }
 
-    /// Follows the schedule on a blocking thread, and returns whether that succeeded.
-    async fn supervise(
+    /// Runs [`Self::back_up_if_needed`] on a blocking thread, and returns whether that succeeded.
+    async fn check_in_background(
         self,
         config: Config,
         inbox: InboxSender,
         status: &watch::Sender<BackupStatus>,
     ) -> bool {
-        let limit = self.interval;
+        let interval = self.interval;
         status.send_modify(|status| {
-            status.interval = limit;
+            status.interval = interval;
             status.withholds_keys = self.withholds_keys;
         });
-        let shared = status.clone();
+        let worker_status = status.clone();
         let mut work = tokio::task::spawn_blocking(move || {
-            self.follow(&config, &inbox, &shared)
+            self.back_up_if_needed(&config, &inbox, &worker_status)
                 .inspect_err(|error| tracing::error!("the scheduled backup failed: {error}"))
         });
 
         // A network drive can hang for ever, so report the backup as overdue while still waiting.
-        let done = match timeout(limit, &mut work).await {
-            Ok(done) => done,
+        let joined = match timeout(interval, &mut work).await {
+            Ok(joined) => joined,
             Err(_) => {
                 status.send_modify(|status| status.is_overdue = true);
                 work.await
             }
         };
-        matches!(done, Ok(Ok(())))
+        matches!(joined, Ok(Ok(())))
     }
 
     /// Saves a backup if one is due or the latest is damaged, and updates the status.
-    fn follow(
+    fn back_up_if_needed(
         &self,
         config: &Config,
         inbox: &InboxSender,
         status: &watch::Sender<BackupStatus>,
     ) -> Result<(), BackupError> {
+        // Orphans are backups that no server of this history rotates. A successor's backups are
+        // among them, so without orphans there is no need to open the files.
         let orphans = self.series.orphans(&self.servers)?;
         let successors = if orphans.is_empty() { Vec::new() } else { self.successors() };
         if successors.iter().any(Recovery::is_after_theft) {
-            // A new backup or copy would look like the latest, and bring the stolen keys back.
+            // This server still has the stolen keys. A new backup or off-site copy would look like
+            // the latest, and restoring it would bring those keys back.
             status.send_replace(BackupStatus { has_old_keys: true, ..BackupStatus::default() });
             return Ok(());
         }
 
+        // The backup in the status has been verified already. `Saved` includes the modification
+        // time, so a file that has changed since is verified again.
         let verified = status.borrow().last_complete.clone();
         let is_intact = |saved: &Saved| {
             Some(saved) == verified.as_ref()
                 || verify(&saved.file).inspect_err(|error| tracing::error!("{error}")).is_ok()
         };
         let is_damaged = self.latest_complete()?.is_some_and(|latest| !is_intact(&latest));
-        let saved = if is_damaged || self.is_due(inbox, &successors)? {
+        let save_result = if is_damaged || self.is_due(inbox, &successors)? {
             self.save(config, inbox)
         } else {
             Ok(())
         };
 
+        // Update the status even if saving has failed.
         let last_complete = self.latest_complete()?.filter(is_intact);
-        let own = self.series.own()?;
+        let own = self.series.clean_and_list()?;
         status.send_modify(|status| {
             status.orphans = orphans;
             status.has_old_keys = false;
             status.lacks_files = own.first().is_some_and(|newest| newest.is_partial);
             status.last_complete = last_complete;
         });
-        saved
+        save_result
     }
 
     /// This server's latest complete backup that has or lacks the keys as the schedule says.
     fn latest_complete(&self) -> Result<Option<Saved>, FileError> {
         let now_ms = unix_ms(SystemTime::now());
-        let mut own = self.series.own()?;
+        let mut own = self.series.clean_and_list()?;
         own.retain(|saved| !saved.is_partial && saved.has_keys == self.with_keys);
 
-        // Prefer a recent one, because the clock may have been ahead when an older one was saved.
+        // A backup that is dated far ahead was saved with a wrong clock, so prefer a recent one.
         Ok(own.into_iter().max_by_key(|saved| (self.is_recent(saved, now_ms), saved.taken_ms)))
     }
 
@@ -205,7 +228,7 @@ impl Schedule {
         Duration::from_millis(now_ms.abs_diff(saved.taken_ms)) < self.interval
     }
 
-    /// The recoveries by which other backups in the folder descend from this server's history.
+    /// For each backup of a successor, the recovery by which it left this server's history.
     fn successors(&self) -> Vec<Recovery> {
         let mut others = backups_in(&self.series.folder);
         others.retain(|other| other.source.cluster == self.series.cluster);
@@ -215,33 +238,36 @@ impl Schedule {
             .collect()
     }
 
-    /// A backup is due if there is no recent one, or if the newest may lack files or messages and
-    /// the server has caught up.
+    /// Whether a backup is due. It is if there is no recent one, or if the newest may lack files or
+    /// messages and the server has caught up with its peers.
     fn is_due(&self, inbox: &InboxSender, successors: &[Recovery]) -> Result<bool, FileError> {
         let now_ms = unix_ms(SystemTime::now());
 
-        // A copy that was restored for practice looks like this chat's successor, until this chat
+        // A copy that was restored for practice seems to have replaced this chat, until this chat
         // has a later backup. So only backups from after that restore count.
-        let copied_ms =
+        let last_restore_ms =
             successors.iter().map(|recovery| recovery.at_ms).filter(|at_ms| *at_ms < now_ms).max();
-        let mut recent = self.series.own()?;
+        let mut recent = self.series.clean_and_list()?;
         recent.retain(|saved| {
             saved.has_keys == self.with_keys
                 && self.is_recent(saved, now_ms)
-                && Some(saved.taken_ms) > copied_ms
+                && last_restore_ms.is_none_or(|restore_ms| saved.taken_ms > restore_ms)
         });
         let Some(newest) = recent.first() else { return Ok(true) };
 
-        let lacks_files = newest.is_partial && recent.len() < PARTIAL_MAX;
-        let before = read_head(newest.file.clone()).and_then(|head| head.coverage);
+        let should_retry_files = newest.is_partial && recent.len() < PARTIAL_MAX;
+
+        // A backup's coverage records how well its server was connected when it was taken.
+        let newest_coverage = read_head(newest.file.clone()).and_then(|head| head.coverage);
         let can_do_better = move |replica: &mut Replica, now: Now| {
             // A server that has joined or returned may have brought messages of any age.
-            let links = Coverage::of(replica, now).links;
-            let lacks_messages =
-                before.is_some_and(|before| before.is_cut_off || before.links < links);
+            let links_now = Coverage::of(replica, now).links;
+            let may_lack_messages = newest_coverage
+                .is_some_and(|coverage| coverage.is_cut_off || coverage.links < links_now);
+
             let server = replica.observe(now);
             let has_caught_up = server.has_quorum && server.lag == 0 && server.files.to_fetch == 0;
-            (lacks_files || lacks_messages) && has_caught_up
+            (should_retry_files || may_lack_messages) && has_caught_up
         };
         Ok(Handle::current().block_on(inbox.request(can_do_better)) == Some(true))
     }
@@ -249,11 +275,12 @@ impl Schedule {
     /// Whether the `new` backup lacks a file that the last complete one has. To the servers, a file
     /// that they have all lost looks like an unfinished upload, so only a backup can reveal it.
     fn has_lost_files(&self, new: &Path) -> Result<bool, BackupError> {
-        // A site drops files that it can fetch again.
-        let is_at_site = read_head(new.to_owned()).is_some_and(|head| head.site.is_some());
-        let earlier = self.series.own()?.into_iter().find(|saved| !saved.is_partial);
+        // A server outside the main site drops files that it can fetch again, so those aren't lost.
+        let is_outside_main_site =
+            read_head(new.to_owned()).is_some_and(|head| head.site.is_some());
+        let earlier = self.series.clean_and_list()?.into_iter().find(|saved| !saved.is_partial);
         let Some(earlier) = earlier else { return Ok(false) };
-        if is_at_site {
+        if is_outside_main_site {
             return Ok(false);
         }
 
@@ -280,9 +307,13 @@ impl Schedule {
 
         std::thread::sleep(FILE_LIST_DELAY);
         let coverage = Handle::current().block_on(inbox.request(Coverage::of));
-        if coverage.is_none_or(|coverage| missing_files > coverage.unavailable_files) {
+        let lacks_available_files =
+            coverage.is_none_or(|coverage| missing_files > coverage.unavailable_files);
+        if lacks_available_files {
             return Ok(true);
         }
+
+        // The server could not have had these files, but some of them may have existed earlier.
         self.has_lost_files(new)
     }
 
@@ -290,11 +321,12 @@ impl Schedule {
     /// are deleted only afterwards.
     fn save(&self, config: &Config, inbox: &InboxSender) -> Result<(), BackupError> {
         let now_ms = unix_ms(SystemTime::now());
-        let partial = self.series.path(now_ms, true, self.with_keys);
+        let path = |is_partial| self.series.path(now_ms, is_partial, self.with_keys);
+        let partial = path(true);
         let summary = backup(config, &Destination::open(&partial)?, self.with_keys)?;
         let is_partial = self.lacks_expected_files(&partial, summary.missing_files, inbox)?;
 
-        let new = self.series.path(now_ms, is_partial, self.with_keys);
+        let new = path(is_partial);
         fs::rename(&partial, &new)
             .and_then(|()| files::sync_parent(&new))
             .map_err(FileError::new(&new, "renaming"))?;

@@ -1,4 +1,17 @@
-//! One server's scheduled backups in a folder, which other servers, histories and clusters may share.
+//! Names, lists and rotates the files of one server's scheduled backups: its *series*.
+//!
+//! Other servers and clusters may use the same folder, and so may other *histories* of this chat.
+//! (Each restore or replacement of the keys starts a new history.) So every name begins with a
+//! *prefix* that identifies its series. This is the form of a name, with optional parts in
+//! brackets:
+//!
+//! ```text
+//! chatty-CLUSTER[.HISTORY]-SERVER-2026-06-30-233000[-partial][-keys].backup[.part]
+//! ```
+//!
+//! The prefix is everything before the time, which is in UTC. `-partial` marks a backup that lacks
+//! attachments that it should have, `-keys` one that contains the cluster's secret keys, and
+//! `.part` a file whose writing has not finished.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -12,21 +25,25 @@ use chatty_runtime::system::wall_clock::unix_ms;
 use crate::backup_status::Saved;
 use crate::lineage::Lineage;
 
-/// The shape of the time in a file's name.
+/// The time in a file's name, with every digit replaced by 0.
 const TIME_PATTERN: &str = "0000-00-00-000000";
-/// How many backups that lack files are kept, and taken in one interval.
+/// The most partial backups that are kept. The schedule also stops retrying for missing attachments
+/// once it has this many recent backups.
 pub(super) const PARTIAL_MAX: usize = 3;
 
 impl Saved {
+    /// Parses a file's name, and reads its modification time. Returns `None` if the name is not
+    /// that of a scheduled backup, or if the modification time is unavailable.
     fn parse(file: PathBuf) -> Option<Self> {
-        let mut rest = file.file_name()?.to_str()?;
-        let mut strip = |ending| rest.strip_suffix(ending).map(|shorter| rest = shorter).is_some();
-        let is_unfinished = strip(".part");
-        let is_backup = strip(".backup");
-        let has_keys = strip("-keys");
-        let is_partial = strip("-partial");
-        let (prefix, time) = rest.split_at_checked(rest.len().checked_sub(TIME_PATTERN.len())?)?;
-        if !is_backup || time.replace(|c: char| c.is_ascii_digit(), "0") != TIME_PATTERN {
+        let name = file.file_name()?.to_str()?;
+        let (rest, is_unfinished) = strip_optional_suffix(name, ".part");
+        let rest = rest.strip_suffix(".backup")?;
+        let (rest, has_keys) = strip_optional_suffix(rest, "-keys");
+        let (rest, is_partial) = strip_optional_suffix(rest, "-partial");
+
+        let prefix_len = rest.len().checked_sub(TIME_PATTERN.len())?;
+        let (prefix, time) = rest.split_at_checked(prefix_len)?;
+        if time.replace(|c: char| c.is_ascii_digit(), "0") != TIME_PATTERN {
             return None;
         }
 
@@ -45,66 +62,93 @@ impl Saved {
     }
 }
 
+/// Returns `text` without `suffix`, and whether it had that suffix.
+fn strip_optional_suffix<'a>(text: &'a str, suffix: &str) -> (&'a str, bool) {
+    match text.strip_suffix(suffix) {
+        Some(rest) => (rest, true),
+        None => (text, false),
+    }
+}
+
+/// The scheduled backups of one server, in the current history of its chat.
 #[derive(Clone, PartialEq)]
 pub(super) struct Series {
     pub(super) folder: PathBuf,
     pub(super) cluster: ClusterId,
+    /// The restores and key replacements that have led to the current history.
     pub(super) lineage: Lineage,
     pub(super) server: ServerName,
 }
 
 impl Series {
+    /// The start that all prefixes of this cluster share. It has 8 characters of the cluster's ID.
     fn cluster_prefix(&self) -> String {
         format!("chatty-{:.8}", self.cluster.to_string())
     }
 
+    /// The prefix of a server's backups in the current history.
     fn prefix_of(&self, server: &ServerName) -> String {
+        // The chat's original history has no ID.
         let history = self.lineage.history().map(|recovery| format!(".{:08x}", recovery.id));
         format!("{}{}-{server}-", self.cluster_prefix(), history.unwrap_or_default())
     }
 
-    pub(super) fn path(&self, ms: u64, is_partial: bool, has_keys: bool) -> PathBuf {
+    /// The path for this server's backup that is taken at `taken_ms`, in Unix milliseconds.
+    pub(super) fn path(&self, taken_ms: u64, is_partial: bool, has_keys: bool) -> PathBuf {
         let prefix = self.prefix_of(&self.server);
-        let minute = utc_minute(ms).replace(" UTC", "").replace(' ', "-").replace(':', "");
+
+        // `2026-06-30 23:30 UTC` becomes `2026-06-30-2330`.
+        let minute = utc_minute(taken_ms).replace(" UTC", "").replace(' ', "-").replace(':', "");
+        let second = taken_ms / 1000 % 60;
+
         let partial = if is_partial { "-partial" } else { "" };
         let keys = if has_keys { "-keys" } else { "" };
-        self.folder.join(format!("{prefix}{minute}{:02}{partial}{keys}.backup", ms / 1000 % 60))
+        self.folder.join(format!("{prefix}{minute}{second:02}{partial}{keys}.backup"))
     }
 
-    fn all(&self) -> Result<impl Iterator<Item = Saved>, FileError> {
+    /// The scheduled backups of all series in the folder.
+    fn all_in_folder(&self) -> Result<impl Iterator<Item = Saved>, FileError> {
         let entries =
             fs::read_dir(&self.folder).map_err(FileError::new(&self.folder, "reading"))?;
         Ok(entries.flatten().filter_map(|entry| Saved::parse(entry.path())))
     }
 
-    /// This server's backups, newest first. It deletes what an interrupted one has left.
-    pub(super) fn own(&self) -> Result<Vec<Saved>, FileError> {
+    /// Deletes this server's unfinished files, which interrupted backups have left. Returns its
+    /// other backups, newest first.
+    pub(super) fn clean_and_list(&self) -> Result<Vec<Saved>, FileError> {
         let prefix = self.prefix_of(&self.server);
-        let mut own: Vec<_> = self.all()?.filter(|saved| saved.prefix == prefix).collect();
-        own.extract_if(.., |saved| saved.is_unfinished)
-            .try_for_each(|saved| delete(&saved.file))?;
+        let mut own: Vec<_> =
+            self.all_in_folder()?.filter(|saved| saved.prefix == prefix).collect();
+        for unfinished in own.extract_if(.., |saved| saved.is_unfinished) {
+            delete(&unfinished.file)?;
+        }
+
+        // With equal prefixes, the order of the names is the order of their times.
         own.sort_by(|one, other| other.file.cmp(&one.file));
         Ok(own)
     }
 
-    /// Deletes the oldest backups. One that lacks files never displaces a complete one.
+    /// Deletes old backups after the backup `new` was saved. The newest `keep` complete backups
+    /// stay, and so do up to [`PARTIAL_MAX`] partial ones that are newer than all of those.
     pub(super) fn rotate(&self, new: &Path, keep: usize) -> Result<(), FileError> {
-        let mut own = self.own()?;
-        // The clock may have been ahead when the others were named.
+        let mut own = self.clean_and_list()?;
+
+        // Move `new` to the front (`false` sorts first). It is the newest whatever the names say,
+        // because the clock may have been ahead when the others were named.
         own.sort_by_key(|saved| saved.file != new);
-        let recent_partial =
-            own.iter().take_while(|saved| saved.is_partial).count().min(PARTIAL_MAX);
+
+        let partial_since_complete = own.iter().take_while(|saved| saved.is_partial).count();
+        let keep_partial = partial_since_complete.min(PARTIAL_MAX);
         let (partial, complete): (Vec<_>, Vec<_>) = own.iter().partition(|saved| saved.is_partial);
-        partial
-            .iter()
-            .skip(recent_partial)
-            .chain(complete.iter().skip(keep))
-            .try_for_each(|saved| delete(&saved.file))
+        let old_partial = partial.iter().skip(keep_partial);
+        let old_complete = complete.iter().skip(keep);
+        old_partial.chain(old_complete).try_for_each(|saved| delete(&saved.file))
     }
 
-    /// The starts of the names of this chat's backups that none of these servers rotates.
+    /// Returns the prefixes of this cluster's backups that none of `servers` rotates. Those backups
+    /// belong to removed servers or to other histories.
     pub(super) fn orphans(&self, servers: &[ServerName]) -> Result<BTreeSet<String>, FileError> {
-        let mut prefixes: BTreeSet<_> = self.all()?.map(|saved| saved.prefix).collect();
+        let mut prefixes: BTreeSet<_> = self.all_in_folder()?.map(|saved| saved.prefix).collect();
         prefixes.retain(|prefix| {
             prefix.starts_with(&self.cluster_prefix())
                 && servers.iter().all(|server| *prefix != self.prefix_of(server))
@@ -130,12 +174,22 @@ mod tests {
             lineage: Lineage::default(),
             server: ServerName::new("s1").unwrap(),
         };
+
+        // Saves a backup, and rotates so that one complete backup stays. Returns whether each
+        // remaining backup is partial, newest first.
         let save = |second: u64, is_partial| {
             let file = series.path(1000 * second, is_partial, true);
             fs::write(&file, "").unwrap();
             series.rotate(&file, 1).unwrap();
-            series.own().unwrap().iter().map(|saved| saved.is_partial).collect::<Vec<_>>()
+            series
+                .clean_and_list()
+                .unwrap()
+                .iter()
+                .map(|saved| saved.is_partial)
+                .collect::<Vec<_>>()
         };
+
+        // One complete backup, followed by partial ones.
         for second in 0..6 {
             save(second, second > 0);
         }
