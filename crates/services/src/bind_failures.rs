@@ -1,5 +1,8 @@
-//! Binds a TCP listener as soon as that is possible. Chat between the servers does not depend on it, so the server keeps
-//! running meanwhile, and reports the failure.
+//! Retries binding a TCP listener until that succeeds, and meanwhile keeps the error for
+//! monitoring.
+//!
+//! The web app, the IRC gateway and the monitoring listener use this. Replication does not depend
+//! on them, so the server keeps running if one of their ports is taken.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -11,41 +14,62 @@ use tokio::sync::watch;
 
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
-/// The listeners that can't be bound now, each with its error. Clones share their state.
+/// Identifies a listener.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct ListenerKey {
+    service: &'static str,
+    address: SocketAddr,
+}
+
+/// The listeners that can't be bound now, each with its error message. Clones share their state.
+/// The channel has no receivers, and only serves as a shared cell.
 #[derive(Clone, Default)]
-pub(crate) struct BindFailures(watch::Sender<BTreeMap<(&'static str, SocketAddr), String>>);
+pub(crate) struct BindFailures(watch::Sender<BTreeMap<ListenerKey, String>>);
 
 impl BindFailures {
-    /// Each reads like "cannot serve IRC on 127.0.0.1:6697 (TCP): Address already in use".
+    /// Returns the current error messages, such as
+    /// "cannot serve IRC on 127.0.0.1:6697 (TCP): Address already in use".
     pub(crate) fn list(&self) -> Vec<String> {
         self.0.borrow().values().cloned().collect()
     }
 
-    /// Retries `bind` until it succeeds. `bound` is the result of the first attempt.
+    /// Returns the listener of the caller's `first_attempt` if that has succeeded. Otherwise calls
+    /// `bind` until that succeeds. `service` names the listener in messages, as in "IRC".
     pub(crate) async fn listen(
         &self,
         service: &'static str,
         address: SocketAddr,
-        mut bound: io::Result<StdListener>,
+        first_attempt: io::Result<StdListener>,
         bind: impl Fn() -> io::Result<StdListener>,
     ) -> TcpListener {
+        let key = ListenerKey { service, address };
+        let mut attempt = first_attempt;
         loop {
-            match bound.and_then(TcpListener::from_std) {
+            match attempt.and_then(TcpListener::from_std) {
                 Ok(listener) => {
-                    self.0.send_modify(|failures| drop(failures.remove(&(service, address))));
+                    self.0.send_modify(|failures| {
+                        failures.remove(&key);
+                    });
                     tracing::info!("serving {service} on {address} (TCP)");
                     return listener;
                 }
-                Err(error) => self.0.send_modify(|failures| {
-                    let failure = format!("cannot serve {service} on {address} (TCP): {error}");
-                    if failures.get(&(service, address)) != Some(&failure) {
-                        tracing::warn!("{failure}; retrying");
-                        failures.insert((service, address), failure);
-                    }
-                }),
+                Err(error) => self.record(key, &error),
             }
+
             tokio::time::sleep(RETRY_DELAY).await;
-            bound = bind();
+            attempt = bind();
         }
+    }
+
+    /// Stores a listener's error, and logs it unless it is the same as the last time.
+    fn record(&self, key: ListenerKey, error: &io::Error) {
+        let ListenerKey { service, address } = key;
+        let failure = format!("cannot serve {service} on {address} (TCP): {error}");
+        self.0.send_modify(|failures| {
+            if failures.get(&key) != Some(&failure) {
+                tracing::warn!("{failure}; retrying");
+                failures.insert(key, failure);
+            }
+        });
     }
 }

@@ -1,4 +1,9 @@
 //! `chatty-server check`: runs all startup checks without changing anything.
+//!
+//! [`check`] finds what would keep the server from starting or working. [`warnings`],
+//! [`web_problems`] and [`irc_problems`] return lines for the operator about things that don't
+//! prevent a start. All of them also work while the server is running. A real start shares `bind`
+//! with the check.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -43,9 +48,10 @@ pub enum CheckError {
 
 /// Runs the startup checks: the configuration, the certificate (against its key, the authority and
 /// the clock), the port and the data folder. This server may itself be using the port and folder.
+/// Returns the configuration in `file`, and the credentials that it names.
 ///
 /// # Errors
-/// The first problem found.
+/// The first problem announced.
 pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), CheckError> {
     let config = config::load(file)?;
     check_address(&config)?;
@@ -53,16 +59,17 @@ pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), Chec
 
     // Whether this server is already running, and holds the configured port itself.
     let holds_own_port = match data_dir::check(&config.data, &credentials.identity) {
+        Ok(()) => false,
         Err(in_use @ DataDirError::InUse { .. }) => {
-            let listens = control::listen_address(&config).map_err(|_| in_use)?;
+            // The folder may only be in use by a server that answers on the control socket, and
+            // its data must belong to this identity.
+            let running_address = control::listen_address(&config).map_err(|_| in_use)?;
             data_dir::check_owner(&config.data, &credentials.identity)?;
+
             // If the running server does not report its address, assume that it holds the port.
-            listens.is_none_or(|address| address.port() == config.listen.port())
+            running_address.is_none_or(|address| address.port() == config.listen.port())
         }
-        checked => {
-            checked?;
-            false
-        }
+        Err(error) => return Err(error.into()),
     };
 
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -70,14 +77,18 @@ pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), Chec
         .build()
         .map_err(CheckError::Runtime)?;
 
-    match runtime.block_on(async { bind(&config, &credentials).map(drop) }) {
+    // Bind the port, and release it at once.
+    let bound = runtime.block_on(async { bind(&config, &credentials).map(drop) });
+    match bound {
+        Ok(()) => {}
         Err(CheckError::Bind { source: BindError::AddressInUse { .. }, .. }) if holds_own_port => {
+            // This failure is expected, but it has made `bind` skip its last check.
             credentials.check_token_key(&config)?;
         }
-        bound => bound?,
+        Err(error) => return Err(error),
     }
 
-    // The server would start but accept no writes, so report it now.
+    // With a certificate that is not valid now, the server would start but accept no writes.
     check_validity(credentials.validity, SystemTime::now()).map_err(|error| CheckError::Bind {
         file: config.certificate.clone(),
         source: BindError::Credentials(error),
@@ -92,8 +103,8 @@ pub fn warnings(config: &Config) -> Vec<String> {
     let backup_problem = command.and_then(|command| command.problem());
 
     let mut warnings = Vec::new();
-    warnings.extend(other_port(config));
-    warnings.extend(shared_ports(config));
+    warnings.extend(port_mismatch_warning(config));
+    warnings.extend(shared_port_warnings(config));
     if let Some(problem) = backup_problem {
         warnings.push(format!("the backup command can't run: {problem}"));
     }
@@ -101,7 +112,7 @@ pub fn warnings(config: &Config) -> Vec<String> {
 }
 
 /// Warns if the server's address names another port than the one that it listens on.
-fn other_port(config: &Config) -> Option<String> {
+fn port_mismatch_warning(config: &Config) -> Option<String> {
     let address = config.address();
     let announced: u16 = address.rsplit_once(':')?.1.parse().ok()?;
     let port = config.listen.port();
@@ -115,35 +126,39 @@ fn other_port(config: &Config) -> Option<String> {
 
 /// Warns about TCP ports that two sections of the configuration both use. A running server occupies
 /// its own ports, so binding them would not reveal such a conflict.
-fn shared_ports(config: &Config) -> Vec<String> {
+fn shared_port_warnings(config: &Config) -> Vec<String> {
     let web = config.web.listen.iter().map(|address| ("web", address));
     let irc = config.irc.iter().flat_map(|irc| &irc.listen).map(|address| ("irc", address));
     let monitoring = config.monitoring.listen.iter().map(|address| ("monitoring", address));
-    let all: Vec<_> = web.chain(irc).chain(monitoring).collect();
+    let listeners: Vec<_> = web.chain(irc).chain(monitoring).collect();
 
-    let mut shared = Vec::new();
-    for (position, (section, address)) in all.iter().enumerate() {
-        for (earlier_section, earlier) in &all[..position] {
+    let mut warnings = Vec::new();
+    for (position, (section, address)) in listeners.iter().enumerate() {
+        for (earlier_section, earlier) in &listeners[..position] {
             let is_wildcard = address.ip().is_unspecified() || earlier.ip().is_unspecified();
             let overlaps = address.port() == earlier.port() && (is_wildcard || address == earlier);
             if section != earlier_section && overlaps {
                 let port = address.port();
-                shared.push(format!(
+                warnings.push(format!(
                     "[{earlier_section}] and [{section}] both listen on TCP port {port}; give each its own"
                 ));
             }
         }
     }
-    shared
+    warnings
 }
 
 /// Describes what would keep people from using the web app. These problems do not prevent a start.
 #[must_use]
 pub fn web_problems(config: &Config) -> Vec<String> {
-    let unbound = listen_problems(config, &config.web.listen).into_iter();
-    let notices = root_notice(config).into_iter().chain(guest_notice(config));
+    let mut problems = listen_problems(config, &config.web.listen);
+    let root = root_notice(config);
+    let guests = guest_notice(config);
     let calls = crate::calls::loopback_notice(config);
-    unbound.chain(web::trust_problem(&config.web)).chain(calls).chain(notices).collect()
+    let untrusted_by_browsers = web::trust_problem(&config.web);
+
+    problems.extend([untrusted_by_browsers, calls, root, guests].into_iter().flatten());
+    problems
 }
 
 /// Like [`web_problems`], for the IRC gateway.
@@ -151,7 +166,7 @@ pub fn web_problems(config: &Config) -> Vec<String> {
 pub fn irc_problems(config: &Config) -> Vec<String> {
     let Some(irc) = &config.irc else { return Vec::new() };
     let mut problems = listen_problems(config, &irc.listen);
-    if is_closed_by_file(config, config.guest_rules().irc) {
+    if file_refuses_guests(config, config.guest_rules().irc) {
         let reason = "only people with a password can connect; set guests = \"yes\" in [irc] to let anyone connect";
         problems.push(reason.to_owned());
     }
@@ -160,12 +175,13 @@ pub fn irc_problems(config: &Config) -> Vec<String> {
 
 /// Describes each of these TCP addresses that cannot be bound.
 fn listen_problems(config: &Config, addresses: &[SocketAddr]) -> Vec<String> {
-    // A running server occupies its own ports.
+    // A running server occupies its own ports, so a failure to bind them means nothing.
     let is_running = matches!(data_dir::check_free(&config.data), Err(DataDirError::InUse { .. }));
 
     let mut problems = Vec::new();
     for address in addresses {
-        if let Err(error) = web::bind(*address, addresses)
+        let bound = web::bind(*address, addresses);
+        if let Err(error) = bound
             && !is_running
         {
             problems.push(format!("cannot listen on {address} (TCP): {error}"));
@@ -174,7 +190,8 @@ fn listen_problems(config: &Config, addresses: &[SocketAddr]) -> Vec<String> {
     problems
 }
 
-/// Returns the fingerprint that users compare when they install the private root.
+/// If the web app uses the cluster's private root certificate, returns a notice with its
+/// fingerprint. Users compare that when they install the certificate.
 fn root_notice(config: &Config) -> Option<String> {
     let fingerprint = web::root_fingerprint(config)?;
     Some(format!("devices need the root certificate with the SHA-256 fingerprint {fingerprint}"))
@@ -184,16 +201,18 @@ fn root_notice(config: &Config) -> Option<String> {
 /// reachable.
 fn guest_notice(config: &Config) -> Option<String> {
     let is_closed =
-        !config.web.listen.is_empty() && is_closed_by_file(config, config.guest_rules().web);
-    let reason = "only people with an account or an invitation can join; set guests = \"yes\" in [web] to let \
-     anyone join";
+        !config.web.listen.is_empty() && file_refuses_guests(config, config.guest_rules().web);
+    let reason = "only people with an account or an invitation can join; set guests = \"yes\" in \
+                  [web] to let anyone join";
     is_closed.then(|| reason.to_owned())
 }
 
-/// Whether a listener refuses guests although the cluster setting does not say so.
-fn is_closed_by_file(config: &Config, rule: GuestRule) -> bool {
-    let stored = stored_settings::read(config);
-    stored.switch(GUESTS) != Some(false) && rule.policy(&stored) == GuestPolicy::Refused
+/// Whether a listener refuses guests because of `server.toml`, and not because of the cluster
+/// setting `guests`. `rule` is what the file says about that listener.
+fn file_refuses_guests(config: &Config, rule: GuestRule) -> bool {
+    let cluster_settings = stored_settings::read(config);
+    let cluster_refuses = cluster_settings.switch(GUESTS) == Some(false);
+    !cluster_refuses && rule.policy(&cluster_settings) == GuestPolicy::Refused
 }
 
 /// Checks that the server listens in the address family that the others dial. A start skips this
@@ -201,23 +220,23 @@ fn is_closed_by_file(config: &Config, rule: GuestRule) -> bool {
 fn check_address(config: &Config) -> Result<(), ConfigError> {
     let listen = config.listen;
     match config.address().parse::<SocketAddr>() {
-        Ok(found) if !can_reach(listen.ip(), found.ip()) => Err(ConfigError::Value {
+        Ok(announced) if !can_reach(listen.ip(), announced.ip()) => Err(ConfigError::Value {
             file: config.file.clone(),
             line: None,
             key: "listen".to_owned(),
             what: format!(
-                "this server is unreachable: [[servers]] lists it at {found}, but {listen} is in a different \
+                "this server is unreachable: [[servers]] lists it at {announced}, but {listen} is in a different \
                  address family; use \"[::]:{}\" for IPv4 and IPv6",
                 listen.port()
             ),
         }),
-        // A host name is only resolved when it is dialled.
+        // The families match, or the address has a host name, which is only resolved when dialled.
         _ => Ok(()),
     }
 }
 
-/// Verifies the certificate and the token key, and takes the port. Must be called inside a tokio
-/// runtime.
+/// Verifies the certificate and the token key, and binds the UDP port. Must be called inside a
+/// tokio runtime.
 ///
 /// # Errors
 /// [`CheckError::Bind`], [`CheckError::Credentials`].
@@ -225,15 +244,16 @@ pub(crate) fn bind(
     config: &Config,
     credentials: &ServerCredentials,
 ) -> Result<Endpoint, CheckError> {
-    let endpoint = ServerEndpointConfig {
+    let endpoint_config = ServerEndpointConfig {
         listen: config.listen,
         credentials: credentials.credentials.clone(),
         authority_pem: credentials.authority_pem.clone(),
         reset_secret: credentials.reset_secret,
     };
 
-    let endpoint = Endpoint::server(endpoint).map_err(|source| {
-        // The certificate itself was already parsed.
+    let endpoint = Endpoint::server(endpoint_config).map_err(|source| {
+        // Find the file at fault. The server's own certificate was parsed when it was loaded, so a
+        // `Pki` error is about the authority's.
         let file = match source {
             BindError::Credentials(CredentialsError::UnreadableKey) => config.key.clone(),
             BindError::Credentials(CredentialsError::Pki(_)) => config.authority.clone(),
