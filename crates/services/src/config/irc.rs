@@ -1,10 +1,13 @@
-//! The `[irc]` section: the IRC gateway.
+//! Reads the `[irc]` section of `server.toml`, which turns on the gateway for IRC clients.
+//!
+//! The gateway depends on the `[web]` section. It uses the web app's certificate for TLS, and the
+//! web app's listeners serve IRC too, over WebSocket.
 
 use std::net::SocketAddr;
 
 use chatty_core::id::ServerName;
 
-use super::reader::Section;
+use super::reader::{KeyLocation, Section};
 use super::web::{self, GuestPolicy, Web};
 use super::{ConfigError, keys};
 
@@ -24,50 +27,39 @@ pub struct Irc {
     pub network: String,
 }
 
-/// Reads the section of the server with this name. Without `listen`, the gateway is off.
-pub(super) fn irc(
+/// Reads the section from the file's top level. `name` is this server's name in the cluster.
+/// Returns `None` if the section has no `listen`, which means that the gateway is off.
+pub(super) fn read_section(
     top: &mut Section<'_>,
     name: &ServerName,
     web: &Web,
 ) -> Result<Option<Irc>, ConfigError> {
-    let mut given = top.section("irc", keys::IRC)?;
-    let Some(addresses) = given.texts("listen", "\"[::]:6697\"")? else {
-        let reason = "it has no effect without listen; add a line such as listen = [\"[::]:6697\"]";
-        return keys::IRC
-            .iter()
-            .find_map(|key| given.take(key))
-            .map_or(Ok(None), |(at, _)| Err(at.error(reason)));
-    };
+    let mut section = top.section("irc", keys::IRC)?;
 
+    // The second argument of `texts` and `optional_text` is an example for error messages.
+    let Some(addresses) = section.texts("listen", "\"[::]:6697\"")? else {
+        deny_other_keys(&mut section)?;
+        return Ok(None);
+    };
     let mut listen = Vec::new();
     for (text, at) in addresses {
-        let Some(address) = text.parse::<SocketAddr>().ok().filter(|address| address.port() != 0)
-        else {
-            return Err(at.error(format!("{text:?} is not address:port, as in \"[::]:6697\"")));
-        };
-        if !address.ip().is_loopback() && web.https.is_none() && web.certificate.is_none() {
-            return Err(at.error(format!(
-                "IRC on {address} needs TLS, which uses the web app's certificate; set https or \
-                 certificate in [web], or listen on 127.0.0.1"
-            )));
-        }
-        if web.listen.contains(&address) {
-            return Err(at.error(format!("the web app listens on {address}; use another port")));
-        }
-        listen.push(address);
+        listen.push(parse_listen_address(&text, &at, web)?);
     }
 
-    // The web app's listeners serve IRC too.
-    let is_open = web.guests == GuestPolicy::Allowed
-        && !web.is_public()
-        && listen.iter().all(|address| address.ip().is_loopback());
-    let default = if is_open { GuestPolicy::Allowed } else { GuestPolicy::Refused };
-    let guests = web::guests(&mut given, default)?;
+    // By default, guests are allowed only if the web app allows them, and no other machine can
+    // reach IRC, not even through the web app.
+    let is_local = !web.is_public() && listen.iter().all(|address| address.ip().is_loopback());
+    let default_policy = if is_local && web.guests == GuestPolicy::Allowed {
+        GuestPolicy::Allowed
+    } else {
+        GuestPolicy::Refused
+    };
+    let guests = web::guests(&mut section, default_policy)?;
 
-    let server_name = match given.optional_text("server_name", "irc.example.org")? {
+    let server_name = match section.optional_text("server_name", "irc.example.org")? {
         None => format!("{name}.chatty"),
         // Clients tell a server from a user by the dot.
-        Some((text, _)) if is_name(&text) && text.contains('.') => text,
+        Some((text, _)) if is_valid_name(&text) && text.contains('.') => text,
         Some((text, at)) => {
             return Err(at.error(format!(
                 "{text:?} is not a host name with a dot, as in \"irc.example.org\""
@@ -75,9 +67,9 @@ pub(super) fn irc(
         }
     };
 
-    let network = match given.optional_text("network", "Example")? {
+    let network = match section.optional_text("network", "Example")? {
         None => "chatty".to_owned(),
-        Some((text, _)) if is_name(&text) => text,
+        Some((text, _)) if is_valid_name(&text) => text,
         Some((text, at)) => {
             return Err(at.error(format!(
                 "{text:?} is not valid; use 1 to {NAME_BYTES_MAX} of a-z, A-Z, 0-9, '.' and '-'"
@@ -87,7 +79,43 @@ pub(super) fn irc(
     Ok(Some(Irc { listen, guests, server_name, network }))
 }
 
-fn is_name(text: &str) -> bool {
+/// Fails if a section without `listen` has any other key.
+fn deny_other_keys(section: &mut Section<'_>) -> Result<(), ConfigError> {
+    let reason = "it has no effect without listen; add a line such as listen = [\"[::]:6697\"]";
+    for key in keys::IRC {
+        if let Some((at, _value)) = section.take(key) {
+            return Err(at.error(reason));
+        }
+    }
+    Ok(())
+}
+
+/// Parses one address of `listen`, which is at the location `at` in the file.
+fn parse_listen_address(
+    text: &str,
+    at: &KeyLocation<'_>,
+    web: &Web,
+) -> Result<SocketAddr, ConfigError> {
+    let address = text.parse::<SocketAddr>().ok().filter(|address| address.port() != 0);
+    let Some(address) = address else {
+        return Err(at.error(format!("{text:?} is not address:port, as in \"[::]:6697\"")));
+    };
+
+    let has_certificate = web.https.is_some() || web.certificate.is_some();
+    if !address.ip().is_loopback() && !has_certificate {
+        return Err(at.error(format!(
+            "IRC on {address} needs TLS, which uses the web app's certificate; set https or \
+             certificate in [web], or listen on 127.0.0.1"
+        )));
+    }
+    if web.listen.contains(&address) {
+        return Err(at.error(format!("the web app listens on {address}; use another port")));
+    }
+    Ok(address)
+}
+
+/// Whether `text` is usable as a server or network name.
+fn is_valid_name(text: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&text.len())
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'-'))
 }
@@ -99,8 +127,9 @@ mod tests {
     use super::*;
     use crate::config;
 
-    const LOCAL: &str = "listen = '127.0.0.1:6667'";
+    const LISTEN_ON_LOOPBACK: &str = "listen = '127.0.0.1:6667'";
 
+    /// Parses a minimal file with these lines in its `[web]` and `[irc]` sections.
     fn read(web: &str, irc: &str) -> Result<Option<Irc>, String> {
         let text = format!(
             "name = 's1'\nlisten = '127.0.0.1:7400'\ndata = ''\ncertificate = ''\nkey = ''\n\
@@ -115,16 +144,16 @@ mod tests {
     #[test]
     fn gateway_is_off_without_listen() {
         assert_eq!(read("", ""), Ok(None));
-        let irc = read("", LOCAL).unwrap().unwrap();
+        let irc = read("", LISTEN_ON_LOOPBACK).unwrap().unwrap();
         assert_eq!((&*irc.server_name, &*irc.network), ("s1.chatty", "chatty"));
     }
 
     #[test]
     fn guests_are_allowed_by_default_only_on_loopback() {
         for (web, irc, is_allowed) in [
-            ("", LOCAL, true),
-            ("guests = 'no'", LOCAL, false),
-            ("address = 'https://a.example'\nguests = 'yes'", LOCAL, false),
+            ("", LISTEN_ON_LOOPBACK, true),
+            ("guests = 'no'", LISTEN_ON_LOOPBACK, false),
+            ("address = 'https://a.example'\nguests = 'yes'", LISTEN_ON_LOOPBACK, false),
             ("https = 'private'", "listen = '[::]:6697'", false),
             ("https = 'private'", "listen = '[::]:6697'\nguests = 'yes'", true),
         ] {

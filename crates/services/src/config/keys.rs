@@ -1,15 +1,24 @@
-//! The keys of `server.toml`, by section.
+//! The keys of `server.toml`, by section. The parser rejects any key that is not listed here.
 //!
-//! The doc comments are the rows in `docs/reference/configuration.md`, so their links are relative to that
-//! page. A key without one is a section, or a cluster setting that the table of settings describes.
+//! The doc comments of the keys are the rows of a table in `docs/reference/configuration.md`, so
+//! their links are relative to that page. The tests below check that the page is current.
+//!
+//! A key without a doc comment is either a section or a *cluster setting*: a value that can also be
+//! stored for all servers at once. The page describes those settings in a table of their own.
 
+/// Turns each group, such as `LOG = "log." { level, format, }`, into a constant with the names of
+/// its keys, here `LOG = &["level", "format"]`. The string is the prefix of the keys' full paths.
 macro_rules! keys {
     ($($section:ident = $prefix:literal { $($(#[doc = $doc:literal])* $key:ident,)+ })+) => {
         $(pub(super) const $section: &[&str] = &[$(stringify!($key)),+];)+
 
-        /// Each key's path and doc comment.
+        /// Each key's full path, such as `log.level`, and the lines of its doc comment.
         #[cfg(test)]
-        const DOCS: &[(&str, &[&str])] = &[$($((concat!($prefix, stringify!($key)), &[$($doc),*]),)+)+];
+        const DOCS: &[(&str, &[&str])] = &[
+            $($(
+                (concat!($prefix, stringify!($key)), &[$($doc),*]),
+            )+)+
+        ];
     };
 }
 
@@ -42,7 +51,9 @@ keys! {
         /// A size such as `"192 MiB"`, to which [queues and caches](../operate/manual.md#memory) are fitted.
         /// - Default: The container's limit, or half of the machine's memory
         memory,
-        guests, web, irc, limits, retention, backup, search, push, log, monitoring, servers,
+        // A cluster setting, and then the sections.
+        guests,
+        web, irc, limits, retention, backup, search, push, log, monitoring, servers,
     }
     SERVERS = "servers." {
         /// With an [offline authority](../operate/offline-authority.md), each server has a `[[servers]]` entry.
@@ -66,8 +77,10 @@ keys! {
         /// How many events the server can lag before it sends clients elsewhere.
         /// - Default: 10000
         attach_lag,
-        session_rate, room_rate, guest_rate, guest_burst, accounts, password_length, rooms, rooms_founded,
-        conversations, conversations_each, list_rate, file_size, account_files_size, cluster_files_size,
+        // Cluster settings.
+        session_rate, room_rate, guest_rate, guest_burst, accounts, password_length, rooms,
+        rooms_founded, conversations, conversations_each, list_rate, file_size, account_files_size,
+        cluster_files_size,
         /// The queue for a slow client. When it is full, the client fetches what it missed.
         /// - Default: 1024
         session_queue_kib,
@@ -88,6 +101,7 @@ keys! {
         settled_seconds,
     }
     RETENTION = "retention." {
+        // Cluster settings.
         days, messages,
         /// The interval between checks for expired messages.
         /// - Default: 3600
@@ -110,6 +124,7 @@ keys! {
         index,
     }
     PUSH = "push." {
+        // Cluster settings.
         enabled, contact, extra_hosts, include_text,
     }
     MONITORING = "monitoring." {
@@ -180,6 +195,8 @@ mod tests {
         let defaults = SettingValues::of(&Limits::default(), <_>::default());
         let mut table = Table::new(&["Key", "Default", "Who", "Since", "Meaning"]);
         for setting in ALL {
+            // Who can change the setting. Its label is its title on the web app's settings page,
+            // and without one, only an operator can.
             let who = match setting.label {
                 Some(_) if Setting::is_owner_only(setting.key) => "Owner",
                 Some(_) => "Administrator",

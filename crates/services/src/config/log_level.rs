@@ -1,7 +1,10 @@
-//! Parses the log level setting: a default level, and levels for individual targets.
+//! Parses `level` in the `[log]` section of `server.toml`. The value is a list of *directives*, as
+//! in `info,chatty_server=debug`: a default level, and levels for individual *targets*, which are
+//! crates or modules.
 //!
 //! `tracing-subscriber` treats an unknown word as a target name and logs only that target, so a
-//! typo would silence the log. Such words are rejected here, and errors are always logged.
+//! typo would silence the log. Such words are rejected here. A value without a default level gets
+//! `error` as its default, so that errors of other targets are still logged.
 
 use tracing_subscriber::EnvFilter;
 
@@ -15,7 +18,7 @@ const LEVELS: [(&str, &[&str]); 6] = [
     ("off", &["none", "0"]),
 ];
 
-/// The crates that log.
+/// The crates that are known as targets.
 const TARGETS: [&str; 10] = [
     "chatty_core",
     "chatty_net",
@@ -33,45 +36,53 @@ const TARGETS: [&str; 10] = [
 ///
 /// # Errors
 /// Names the invalid part and the accepted values.
-pub(super) fn filter(text: &str) -> Result<String, String> {
-    let mut filter = Vec::new();
+pub(super) fn parse_filter(text: &str) -> Result<String, String> {
+    let mut directives = Vec::new();
     let mut has_default_level = false;
-    for word in text.split(',').map(str::trim).filter(|word| !word.is_empty()) {
-        if word.contains(['[', '{', '}', ']']) {
+    for directive in text.split(',').map(str::trim).filter(|directive| !directive.is_empty()) {
+        if directive.contains(['[', '{', '}', ']']) {
             // Span and field filters are left to `EnvFilter`, which checks them below.
-            filter.push(word.to_owned());
-        } else if let Some((target, level_name)) = word.split_once('=') {
-            let target = target.trim();
-            let level_name = level_name.trim();
-            // Other names may be libraries, which cannot be checked.
-            if target.starts_with("chatty") && !is_target(target) {
-                return Err(wrong(target));
-            }
-            let target_level = level(level_name).ok_or_else(|| wrong(level_name))?;
-            filter.push(format!("{target}={target_level}"));
-        } else if let Some(level) = level(word) {
+            directives.push(directive.to_owned());
+        } else if let Some((target, level_name)) = directive.split_once('=') {
+            directives.push(target_directive(target.trim(), level_name.trim())?);
+        } else if let Some(level) = parse_level(directive) {
             has_default_level = true;
-            filter.push(level.to_owned());
-        } else if is_target(word) {
-            filter.push(format!("{word}=trace"));
+            directives.push(level.to_owned());
+        } else if is_known_target(directive) {
+            // A target without a level logs everything.
+            directives.push(format!("{directive}=trace"));
         } else {
-            return Err(wrong(word));
+            return Err(not_a_level(directive));
         }
     }
 
-    if filter.is_empty() {
-        return Err(wrong(text));
+    if directives.is_empty() {
+        return Err(not_a_level(text));
+    }
+    if !has_default_level {
+        directives.insert(0, "error".to_owned());
     }
 
-    if !has_default_level {
-        filter.insert(0, "error".to_owned());
+    let filter = directives.join(",");
+    if EnvFilter::try_new(&filter).is_err() {
+        return Err(not_a_level(text));
     }
-    let filter = filter.join(",");
-    EnvFilter::try_new(&filter).map(|_| filter).map_err(|_| wrong(text))
+    Ok(filter)
 }
 
-/// Returns the level that a word or one of its synonyms names.
-fn level(word: &str) -> Option<&'static str> {
+/// Checks both halves of a `target=level` directive, and returns it with the level's standard name.
+fn target_directive(target: &str, level_name: &str) -> Result<String, String> {
+    // Only a name that looks like one of ours is checked. Any other may be that of a library.
+    if target.starts_with("chatty") && !is_known_target(target) {
+        return Err(not_a_level(target));
+    }
+
+    let level = parse_level(level_name).ok_or_else(|| not_a_level(level_name))?;
+    Ok(format!("{target}={level}"))
+}
+
+/// Returns the standard name of the level that `word` names, directly or as a synonym.
+fn parse_level(word: &str) -> Option<&'static str> {
     let word = word.to_lowercase();
     for (name, synonyms) in LEVELS {
         if name == word || synonyms.contains(&word.as_str()) {
@@ -81,20 +92,20 @@ fn level(word: &str) -> Option<&'static str> {
     None
 }
 
-/// Whether this is a known crate, a module in one, or a common prefix such as `chatty`.
-fn is_target(word: &str) -> bool {
-    let name = word.split("::").next().unwrap_or_default();
-    if name.is_empty() {
+/// Whether `word` is a known crate, a module in one, or a common prefix such as `chatty`.
+fn is_known_target(word: &str) -> bool {
+    let crate_name = word.split("::").next().unwrap_or_default();
+    if crate_name.is_empty() {
         return false;
     }
 
-    // A prefix must end between two words of the crate's name.
-    let mut remainders = TARGETS.iter().filter_map(|target| target.strip_prefix(name));
+    // A prefix must end before an underscore, so `chatty` counts but `chat` does not.
+    let mut remainders = TARGETS.iter().filter_map(|target| target.strip_prefix(crate_name));
     remainders.any(|rest| rest.is_empty() || rest.starts_with('_'))
 }
 
 /// The error for a word that is neither a level nor a target.
-fn wrong(word: &str) -> String {
+fn not_a_level(word: &str) -> String {
     format!(
         "{word:?} is not a log level; use \"error\", \"warn\", \"info\", \"debug\", \"trace\" or \
          \"off\", optionally with levels for modules, as in \"info,chatty_server=debug\""
@@ -117,8 +128,8 @@ mod tests {
             ("3", "info"),
             ("off", "off"),
         ];
-        for (written, meant) in levels {
-            assert_eq!(filter(written).as_deref(), Ok(meant), "{written:?}");
+        for (written, expected) in levels {
+            assert_eq!(parse_filter(written).as_deref(), Ok(expected), "{written:?}");
         }
     }
 
@@ -130,8 +141,8 @@ mod tests {
             ("quinn", "error,quinn=trace"),
             ("warning,hyper=info", "warn,hyper=info"),
         ];
-        for (written, meant) in filters {
-            assert_eq!(filter(written).as_deref(), Ok(meant), "{written:?}");
+        for (written, expected) in filters {
+            assert_eq!(parse_filter(written).as_deref(), Ok(expected), "{written:?}");
         }
     }
 
@@ -140,7 +151,7 @@ mod tests {
         for word in
             ["", " , ", "warnign", "loud", "6", "info,verbos", "chatty_sever=debug", "a=b=c"]
         {
-            let error = filter(word).unwrap_err();
+            let error = parse_filter(word).unwrap_err();
             assert!(error.contains("use \"error\", \"warn\", \"info\""), "{word:?}: {error}");
         }
     }

@@ -1,36 +1,42 @@
-//! Detects typographic quotes and special spaces, which people paste from documents and web pages
-//! and which look like the plain ones.
+//! Explains syntax errors in a TOML file that come from typographic quotes or special spaces.
+//! People paste those from documents and web pages, and they look like the plain ones.
 
-const QUOTES: [char; 10] = ['“', '”', '„', '‟', '‘', '’', '‚', '‛', '«', '»'];
-const BLANKS: [char; 5] = ['\u{a0}', '\u{2007}', '\u{202f}', '\u{200b}', '\u{feff}'];
+const TYPOGRAPHIC_QUOTES: [char; 10] = ['“', '”', '„', '‟', '‘', '’', '‚', '‛', '«', '»'];
+/// Three non-breaking spaces, the zero-width space, and the byte order mark.
+const SPECIAL_SPACES: [char; 5] = ['\u{a0}', '\u{2007}', '\u{202f}', '\u{200b}', '\u{feff}'];
 
-/// Explains an invalid TOML line if it contains such characters.
+/// Returns advice for an invalid TOML line, if it has such a character outside of its strings and
+/// its comment.
 pub(super) fn explain(line: &str) -> Option<&'static str> {
-    let code = code(line);
-    if code.contains(QUOTES) {
+    let code = strip_strings_and_comment(line);
+    if code.contains(TYPOGRAPHIC_QUOTES) {
         Some("these are typographic quotes, probably pasted from a document; type plain ones: \"")
-    } else if code.contains(BLANKS) {
+    } else if code.contains(SPECIAL_SPACES) {
         Some("this line contains a non-breaking or invisible space; retype the line")
     } else {
         None
     }
 }
 
-/// Strips the comment and plain strings from a line, since those may contain any character.
-fn code(line: &str) -> String {
+/// Returns a line without its comment and its properly quoted strings, since those may contain any
+/// character.
+fn strip_strings_and_comment(line: &str) -> String {
     let mut code = String::new();
     let mut rest = line;
-    while let Some(at) = rest.find(['"', '\'', '#']) {
-        let (before, from) = rest.split_at(at);
+    while let Some(index) = rest.find(['"', '\'', '#']) {
+        let (before, from_delimiter) = rest.split_at(index);
+        let (delimiter, after_delimiter) = from_delimiter.split_at(1);
         code += before;
-        let (mark, inside) = from.split_at(1);
-        if mark == "#" {
+        if delimiter == "#" {
             return code;
         }
 
-        // An unterminated string may have been closed with a typographic quote.
-        let Some((_, behind)) = inside.split_once(mark) else { return code + inside };
-        rest = behind;
+        // The delimiter opens a string, so skip to the matching quote.
+        match after_delimiter.split_once(delimiter) {
+            Some((_string, after_string)) => rest = after_string,
+            // Keep an unterminated string, which may have been closed with a typographic quote.
+            None => return code + after_delimiter,
+        }
     }
     code + rest
 }
@@ -52,9 +58,9 @@ mod tests {
             ("\u{a0}name = \"s1\"", "retype the line"),
             ("name = \"s1\"\u{a0}", "retype the line"),
         ];
-        for (line, right) in lines {
+        for (line, advice) in lines {
             let error = parse(Path::new("f"), &format!("# a\n{line}\n")).unwrap_err().to_string();
-            assert!(error.starts_with("f, line 2 (") && error.ends_with(right), "{error}");
+            assert!(error.starts_with("f, line 2 (") && error.ends_with(advice), "{error}");
         }
     }
 

@@ -2,9 +2,14 @@
 //!
 //! Cluster settings are replicated to all servers. Where one is stored, it overrides the file,
 //! except that `guests = "no"` in `[web]` or `[irc]` always keeps that listener closed to guests.
+//!
+//! A [`Config`] has a value for every key, and so can't tell what the file sets from what is a
+//! default. [`FileKeys`] can, and uses that to warn the operator about lines without effect.
+//! Parameters named `stored` are the values of the cluster settings that have been stored.
 
 use chatty_core::node::setting_table::{
-    ALL, GUESTS, PUSH_CONTACT, PUSH_ENABLED, PUSH_EXTRA_HOSTS, PUSH_INCLUDE_TEXT, SettingValues,
+    ALL as ALL_SETTINGS, GUESTS, PUSH_CONTACT, PUSH_ENABLED, PUSH_EXTRA_HOSTS, PUSH_INCLUDE_TEXT,
+    SettingValues,
 };
 use chatty_core::types::push::Authority;
 use chatty_core::types::setting_kind::{Kind, parse_switch, size_warning, switch_text};
@@ -19,7 +24,8 @@ use super::{Config, GuestPolicy, Push};
 pub struct FileKeys(Table);
 
 impl FileKeys {
-    /// Reads the file again. If it is unreadable or invalid, it counts as having no keys.
+    /// Reads the file that `config` came from again. If it is unreadable or invalid, it counts as
+    /// having no keys.
     pub fn read(config: &Config) -> Self {
         let table: Option<Table> =
             files::read(&config.file).ok().and_then(|text| text.parse().ok());
@@ -38,23 +44,30 @@ impl FileKeys {
         self.get(key).is_some()
     }
 
-    /// Describes each size that seems to lack its unit.
+    /// Returns a warning for each size that is so small that its unit was probably forgotten.
     pub fn suspicious_sizes(&self) -> Vec<String> {
-        let sizes = ALL.iter().filter(|setting| matches!(setting.kind, Kind::Size(_)));
-        sizes
-            .filter_map(|setting| size_warning(setting.key, &self.get(setting.key)?.to_string()))
-            .collect()
+        let mut warnings = Vec::new();
+        for setting in ALL_SETTINGS.iter().filter(|setting| matches!(setting.kind, Kind::Size(_))) {
+            let Some(value) = self.get(setting.key) else { continue };
+            warnings.extend(size_warning(setting.key, &value.to_string()));
+        }
+        warnings
     }
 
-    /// Describes each line that has no effect because of a stored value.
+    /// Whether the file sets `key` to "yes", in any of its spellings.
+    fn is_yes(&self, key: &str) -> bool {
+        self.get(key).is_some_and(|value| parse_switch(&value.to_string()) == Some(true))
+    }
+
+    /// Describes each line of the file that has no effect because of a stored value.
     pub fn overridden(&self, stored: &SettingValues) -> Vec<String> {
-        let is_open = |key: &&str| {
-            self.get(key).is_some_and(|value| parse_switch(&value.to_string()) == Some(true))
-        };
-        // The setting `guests` also overrides the listeners' own keys, where those admit guests.
-        let open_listeners = ["web.guests", "irc.guests"].into_iter().filter(is_open);
-        let listener_keys = open_listeners.map(|key| (key, GUESTS));
-        let setting_keys = ALL.iter().map(|setting| (setting.key, *setting));
+        // Pair keys of the file with the settings that override them. Each setting overrides the
+        // key of the same name. `guests` also overrides the listeners' own keys, if those say yes.
+        let setting_keys = ALL_SETTINGS.iter().map(|setting| (setting.key, *setting));
+        let listener_keys = ["web.guests", "irc.guests"]
+            .into_iter()
+            .filter(|key| self.is_yes(key))
+            .map(|key| (key, GUESTS));
 
         let mut descriptions = Vec::new();
         for (key, setting) in setting_keys.chain(listener_keys) {
@@ -73,15 +86,19 @@ impl FileKeys {
 impl Config {
     /// What the file says about guests on each kind of listener.
     pub(crate) fn guest_rules(&self) -> GuestRules {
-        let keys = FileKeys::read(self);
+        let file_keys = FileKeys::read(self);
+
+        // A *closed* listener refuses guests whatever the cluster setting says. That takes an
+        // explicit `guests = "no"` in its section. A default of "no" is not enough.
         let rule = |key, configured| GuestRule {
             configured,
-            is_closed: configured == GuestPolicy::Refused && keys.has(key),
+            is_closed: configured == GuestPolicy::Refused && file_keys.has(key),
         };
+        let irc_policy = self.irc.as_ref().map(|irc| irc.guests).unwrap_or_default();
         GuestRules {
             native: GuestRule { configured: self.guests, is_closed: false },
             web: rule("web.guests", self.web.guests),
-            irc: rule("irc.guests", self.irc.as_ref().map(|irc| irc.guests).unwrap_or_default()),
+            irc: rule("irc.guests", irc_policy),
         }
     }
 
@@ -93,13 +110,15 @@ impl Config {
         in_native_clients || in_web_app || on_irc
     }
 
-    /// The file's values of the settings that the core's configuration lacks.
+    /// The file's values of `guests` and the push settings, as text. The replica reports them where
+    /// no value is stored. It gets the file's other settings through its own configuration.
     pub(crate) fn setting_values(&self) -> SettingValues {
         let mut values = SettingValues::default();
 
-        let differs = self.guests != self.web.guests && !self.web.listen.is_empty();
-        let exception = if differs { ", except in the web app" } else { "" };
-        values.set(GUESTS, Some(switch_text(self.guests == GuestPolicy::Allowed) + exception));
+        let web_differs = self.guests != self.web.guests && !self.web.listen.is_empty();
+        let exception = if web_differs { ", except in the web app" } else { "" };
+        let yes_or_no = switch_text(self.guests == GuestPolicy::Allowed);
+        values.set(GUESTS, Some(yes_or_no + exception));
 
         let push = &self.push;
         let extra_hosts: Vec<String> = push.extra_hosts.iter().map(Authority::to_string).collect();

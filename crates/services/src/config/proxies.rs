@@ -1,15 +1,18 @@
-//! `trusted_proxies`: the addresses and networks whose `X-Forwarded-For` header is believed.
+//! The reverse proxies in front of the web app, from `trusted_proxies` in the `[web]` section of
+//! `server.toml`. For a connection from one of them, the server takes the client's address from the
+//! `X-Forwarded-For` header.
 
 use std::net::IpAddr;
 
 use ipnet::IpNet;
 
-/// The trusted proxies.
+/// The trusted proxies, and the address under which they expose this server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Proxies {
-    /// A single address is stored as a network of one.
+    /// Where the proxies connect from. A single address is stored as a network of one.
     networks: Vec<IpNet>,
-    /// The origin that they forward to this server alone.
+    /// The key `direct_address`: a URL such as `https://s1.example.org` that the proxies forward to
+    /// this server alone. Browsers fail over to it.
     pub(crate) direct_address: Option<String>,
 }
 
@@ -19,18 +22,25 @@ impl Proxies {
     /// # Errors
     /// What is wrong with the text, and what to write instead.
     pub fn add(&mut self, text: &str) -> Result<(), String> {
-        let single = text.parse().map(|address: IpAddr| address.to_canonical().into());
-        let problem = match single.or_else(|_| text.parse::<IpNet>()) {
-            Ok(network) if network.prefix_len() > 0 => {
-                self.networks.push(network);
-                return Ok(());
-            }
-            Ok(_) => "would let anyone forge their address",
-            Err(_) => "is not an IP address or a network",
+        let parsed = match text.parse::<IpAddr>() {
+            Ok(address) => Ok(IpNet::from(address.to_canonical())),
+            Err(_) => text.parse::<IpNet>(),
         };
-        Err(format!(
-            "{text:?} {problem}; use the proxy's address or network, as in \"127.0.0.1\" or \"172.18.0.0/16\""
-        ))
+        let error = |problem: &str| {
+            format!(
+                "{text:?} {problem}; use the proxy's address or network, as in \"127.0.0.1\" or \
+                 \"172.18.0.0/16\""
+            )
+        };
+
+        let Ok(network) = parsed else { return Err(error("is not an IP address or a network")) };
+        let is_whole_internet = network.prefix_len() == 0;
+        if is_whole_internet {
+            return Err(error("would let anyone forge their address"));
+        }
+
+        self.networks.push(network);
+        Ok(())
     }
 
     /// Whether a connection from this address comes from a trusted proxy.

@@ -1,9 +1,10 @@
-//! The `[push]` section.
+//! Reads the `[push]` section of `server.toml`, which configures Web Push notifications. The server
+//! sends those through a *push service*, which is normally run by the maker of the user's browser.
 
 use chatty_core::types::push::Authority;
 use chatty_core::types::setting_kind::contact_url;
 
-use super::reader::Section;
+use super::reader::{KeyLocation, Section};
 use super::{ConfigError, keys};
 
 /// The settings for push notifications.
@@ -14,34 +15,48 @@ pub struct Push {
     pub is_enabled: bool,
     /// The `mailto:` or `https:` URL at which push services can reach the operator.
     pub contact: Option<String>,
-    /// The push services that are allowed besides those of the browsers.
+    /// The hosts and ports of the push services that are allowed besides those of the browsers.
     pub extra_hosts: Vec<Authority>,
     /// Whether notifications show the message's text.
     pub includes_text: bool,
 }
 
-/// Reads the section.
-pub(super) fn push(top: &mut Section<'_>) -> Result<Push, ConfigError> {
-    let mut given = top.section("push", keys::PUSH)?;
-    let contact = given.optional_text("contact", "admin@example.org")?.map(|(text, at)| {
-        contact_url(&text).ok_or_else(|| {
-            at.error(format!(
-                "{text:?} is not an email address or an https:// URL, as in \"admin@example.org\""
-            ))
-        })
-    });
+/// Reads the section from the file's top level.
+pub(super) fn read_section(top: &mut Section<'_>) -> Result<Push, ConfigError> {
+    let mut section = top.section("push", keys::PUSH)?;
 
-    let hosts = given.texts("extra_hosts", "\"push.example.org\"")?.unwrap_or_default();
-    let hosts = hosts.into_iter().map(|(text, at)| {
-        Authority::parse(&text).ok_or_else(|| {
-            at.error(format!("{text:?} is not a host or host:port, as in \"push.example.org\""))
-        })
-    });
-    Ok(Push {
-        is_enabled: given.boolean("enabled", true)?,
-        contact: contact.transpose()?,
-        extra_hosts: hosts.collect::<Result<_, _>>()?,
-        includes_text: given.boolean("include_text", true)?,
+    // The second arguments are examples for error messages. Each text comes with its location.
+    let contact_text = section.optional_text("contact", "admin@example.org")?;
+    let host_texts = section.texts("extra_hosts", "\"push.example.org\"")?.unwrap_or_default();
+
+    // Both switches are on by default.
+    let is_enabled = section.boolean("enabled", true)?;
+    let contact = match contact_text {
+        None => None,
+        Some((text, at)) => Some(parse_contact(&text, &at)?),
+    };
+    let mut extra_hosts = Vec::new();
+    for (text, at) in host_texts {
+        extra_hosts.push(parse_host(&text, &at)?);
+    }
+    let includes_text = section.boolean("include_text", true)?;
+
+    Ok(Push { is_enabled, contact, extra_hosts, includes_text })
+}
+
+/// Converts the value of `contact` to a URL. `at` is the value's location in the file.
+fn parse_contact(text: &str, at: &KeyLocation<'_>) -> Result<String, ConfigError> {
+    contact_url(text).ok_or_else(|| {
+        at.error(format!(
+            "{text:?} is not an email address or an https:// URL, as in \"admin@example.org\""
+        ))
+    })
+}
+
+/// Parses one entry of `extra_hosts`. An [`Authority`] is the `host:port` part of a URL.
+fn parse_host(text: &str, at: &KeyLocation<'_>) -> Result<Authority, ConfigError> {
+    Authority::parse(text).ok_or_else(|| {
+        at.error(format!("{text:?} is not a host or host:port, as in \"push.example.org\""))
     })
 }
 
@@ -52,10 +67,11 @@ mod tests {
     use super::*;
     use crate::config::reader::Source;
 
-    fn read(keys: &str) -> Result<Push, ConfigError> {
+    /// Reads a section that has only this line.
+    fn read(line: &str) -> Result<Push, ConfigError> {
         let file = Path::new("server.toml");
-        let text = format!("[push]\n{keys}");
-        push(&mut Section::parse_file(Source { file, text: &text }, &["push"])?)
+        let text = format!("[push]\n{line}");
+        read_section(&mut Section::parse_file(Source { file, text: &text }, &["push"])?)
     }
 
     #[test]
@@ -70,14 +86,14 @@ mod tests {
 
     #[test]
     fn errors_name_the_key() {
-        for keys in [
+        for line in [
             "enabled = \"maybe\"",
             "contact = \"Ann\"",
             "contact = \"http://example.org\"",
             "extra_hosts = [\"https://push.example.org\"]",
         ] {
-            let error = read(keys).unwrap_err().to_string();
-            let key = keys.split(' ').next().unwrap();
+            let error = read(line).unwrap_err().to_string();
+            let key = line.split(' ').next().unwrap();
             assert!(error.contains(&format!("line 2: push.{key}: ")), "{error}");
         }
     }

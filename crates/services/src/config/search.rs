@@ -1,10 +1,14 @@
-//! The `[search]` section. `init` does not write it, because released servers reject unknown keys.
+//! Reads the `[search]` section of `server.toml`. Its only key, `index`, says whether the server
+//! keeps an index for searching messages.
+//!
+//! `chatty-server init` leaves the section out of new files, because older releases would reject it
+//! as an unknown key.
 
 use super::reader::Section;
 use super::{ConfigError, keys};
 
-/// Reads whether the server keeps a search index.
-pub(super) fn has_index(top: &mut Section<'_>) -> Result<bool, ConfigError> {
+/// Reads from the file's top level whether the server keeps a search index. By default it does.
+pub(super) fn read_has_index(top: &mut Section<'_>) -> Result<bool, ConfigError> {
     top.section("search", keys::SEARCH)?.boolean("index", true)
 }
 
@@ -17,7 +21,7 @@ mod tests {
 
     fn read(text: &str) -> Result<bool, ConfigError> {
         let file = Path::new("server.toml");
-        has_index(&mut Section::parse_file(Source { file, text }, &["search"])?)
+        read_has_index(&mut Section::parse_file(Source { file, text }, &["search"])?)
     }
 
     #[test]

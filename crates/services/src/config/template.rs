@@ -1,4 +1,9 @@
-//! The configuration that `init`, `new` and `join` write: the reference of all keys.
+//! The text of a new `server.toml`, which `chatty-server init`, `new` and `join` write. Its
+//! comments explain the keys and show their defaults, so the file also serves as the operator's
+//! reference.
+//!
+//! There are two variants. [`template`] is for a cluster without a roster, whose servers are listed
+//! in the file. [`member_template`] is for a member of a roster.
 
 use std::net::SocketAddr;
 
@@ -10,22 +15,25 @@ use toml::Table;
 
 use super::{ADDRESS_SESSIONS, CHECK_SECONDS, DISK_RESERVE_MIB, PURGE_SECONDS, WATCHDOG};
 
-/// The keys that a new configuration sets, by section.
+/// The optional keys that a new configuration sets, by section. Each table is printed as TOML lines
+/// among the comments of its section.
 #[derive(Default)]
 #[doc(hidden)]
 pub struct Sections {
+    /// The keys at the top level of the file.
     pub top: Table,
     pub web: Table,
-    /// Without it, the section has no heading either, because older servers reject that.
+    /// With `None`, even the `[irc]` heading is left out, because older servers would reject it.
     pub irc: Option<Table>,
     pub limits: Table,
     pub retention: Table,
     pub push: Table,
 }
 
-/// The configuration of a server with a fixed list.
+/// The configuration of a server without a roster. It ends with the fixed list of `servers`, and
+/// expects the certificates and key files in its own folder.
 pub(crate) fn template(name: &ServerName, listen: SocketAddr, servers: &[ServerAddr]) -> String {
-    let list: String = servers
+    let server_list: String = servers
         .iter()
         .map(|server| {
             format!("\n[[servers]]\nname = \"{}\"\naddr = \"{}\"\n", server.name, server.addr)
@@ -37,20 +45,29 @@ pub(crate) fn template(name: &ServerName, listen: SocketAddr, servers: &[ServerA
 # All servers of the cluster, including this one. The list and its order must be the same everywhere.
 # The first seven are voters: a message is replicated once a majority of them have it on disk.
 {}",
-        list.trim_start()
+        server_list.trim_start()
     )
 }
 
-/// The configuration of a server that has its keys and the roster in its data folder.
+/// The configuration of a server that has its certificates, its key files and the roster in its
+/// data folder.
 #[doc(hidden)]
 pub fn member_template(name: &ServerName, listen: SocketAddr, sections: &Sections) -> String {
     render(name, listen, "data/", sections)
 }
 
-/// A configuration without the server list, every key explained. `keys` is the folder of the keys.
-fn render(name: &ServerName, listen: SocketAddr, keys: &str, sections: &Sections) -> String {
+/// Renders everything but the server list. `credentials_folder` is put before the names of the
+/// certificates and key files, so it is either empty or ends in a slash.
+fn render(
+    name: &ServerName,
+    listen: SocketAddr,
+    credentials_folder: &str,
+    sections: &Sections,
+) -> String {
     let Sections { top, web, irc, limits, retention, push } = sections;
-    let irc = irc.as_ref().map(|keys| format!("[irc]\n{keys}")).unwrap_or_default();
+    let irc = irc.as_ref().map(|table| format!("[irc]\n{table}")).unwrap_or_default();
+
+    // The defaults that the comments in the file show.
     let Limits {
         sessions,
         session_rate,
@@ -74,20 +91,23 @@ fn render(name: &ServerName, listen: SocketAddr, keys: &str, sections: &Sections
         ..
     } = Limits::default();
 
-    let [session_queue, live_queue, unsaved] =
-        [session_queue_bytes, live_queue_bytes, unsaved_bytes].map(|bytes| bytes / 1024);
-    let [file_size, account_files_size, cluster_files_size] =
-        [file_bytes, account_file_bytes, cluster_file_bytes].map(format_size);
-    let watchdog = WATCHDOG.as_secs();
-    let settled = Timing::default().settled.as_secs();
+    let session_queue_kib = session_queue_bytes / 1024;
+    let live_queue_kib = live_queue_bytes / 1024;
+    let unsaved_kib = unsaved_bytes / 1024;
+    let file_size = format_size(file_bytes);
+    let account_files_size = format_size(account_file_bytes);
+    let cluster_files_size = format_size(cluster_file_bytes);
+    let watchdog_seconds = WATCHDOG.as_secs();
+    let settled_seconds = Timing::default().settled.as_secs();
 
-    // The defaults of the `[web]` section for this address.
-    let (page, page_guests) = if listen.ip().is_loopback() {
-        (format!("\"{listen}\""), "yes")
-    } else {
-        (String::new(), "no")
-    };
+    // The defaults in `[web]` depend on the UDP address. On loopback, the web app listens at the
+    // same address and admits guests. Anywhere else it has no listener, and refuses guests.
+    let is_loopback = listen.ip().is_loopback();
+    let web_listen = if is_loopback { format!("\"{listen}\"") } else { String::new() };
+    let web_guests = if is_loopback { "yes" } else { "no" };
 
+    // A table's placeholder, such as `{web}`, expands to nothing or to whole lines. That is why a
+    // comment can follow it directly.
     format!(
         r#"# Configuration of a chatty server. Check changes with: chatty-server check --config FILE
 # Relative paths are relative to this file's folder. Commented-out keys show their defaults.
@@ -104,14 +124,14 @@ listen = "{listen}"
 data = "data"
 
 # This server's certificate and private key, both issued by the cluster's certificate authority.
-certificate = "{keys}server.pem"
-key = "{keys}server.key"
+certificate = "{credentials_folder}server.pem"
+key = "{credentials_folder}server.key"
 
 # The certificate of the cluster's authority.
-authority = "{keys}authority.pem"
+authority = "{credentials_folder}authority.pem"
 
 # The secret key that signs session tokens. It must be the same on all servers.
-token_key = "{keys}token.key"
+token_key = "{credentials_folder}token.key"
 
 # How many links push each new message to this server. 1 uses the least traffic, 2 hides a stalled
 # link, and "all" uses every link.
@@ -136,14 +156,14 @@ token_key = "{keys}token.key"
 #   certificate = "/etc/letsencrypt/live/chat.example.org/fullchain.pem"
 #   key = "/etc/letsencrypt/live/chat.example.org/privkey.pem"
 # Set the other servers' web addresses in their [[servers]] entries: page = "https://s2.example.org"
-# listen = [{page}]
+# listen = [{web_listen}]
 # Addresses or networks ("172.18.0.0/16") of reverse proxies whose X-Forwarded-For header is trusted.
 # trusted_proxies = []
 # If a proxy forwards another name than this server's own to it alone, browsers fail over to that:
 #   direct_address = "https://s1.example.org"
 # Whether people without an account can join in the web app. With "no" they need an invitation.
 # The default is "yes" on loopback and "no" anywhere else.
-# guests = "{page_guests}"
+# guests = "{web_guests}"
 
 # To serve IRC clients (docs/use/irc.md), add a section like this one. Anywhere but on loopback
 # it needs TLS, and uses the web app's certificate. Only listen is required. guests has the same default as in
@@ -192,18 +212,18 @@ token_key = "{keys}token.key"
 # Queue sizes in KiB: for a slow client (when full, it refetches the missed messages), for a slow
 # server (when full, it requests what it missed), and for the disk (when full, writes are refused as
 # busy, with a retry delay).
-# session_queue_kib = {session_queue}
-# live_queue_kib = {live_queue}
-# unsaved_kib = {unsaved}
+# session_queue_kib = {session_queue_kib}
+# live_queue_kib = {live_queue_kib}
+# unsaved_kib = {unsaved_kib}
 # Free space in MiB to keep on the data volume. Below it, clients can read but not write. Below a
 # quarter of it, replication from other servers pauses too.
 # disk_reserve_mib = {DISK_RESERVE_MIB}
 # Seconds that the server can hang before the watchdog terminates it (exit code 3), so that it can be
 # restarted.
-# watchdog_seconds = {watchdog}
+# watchdog_seconds = {watchdog_seconds}
 # Seconds that a client must be connected before it can be asked to move to a server with clearly
 # fewer clients. 0 disables rebalancing.
-# settled_seconds = {settled}
+# settled_seconds = {settled_seconds}
 
 [retention]
 {retention}# Retention for rooms without their own policy (`chatty keep`). 0 means no limit.
