@@ -1,4 +1,11 @@
-//! Sends an archive's messages in batches, and then their files.
+//! The step of an import that sends the messages and their files to the server.
+//!
+//! The records of the archive (the export) are read oldest first. Each is converted, gets its
+//! thread, links and kind, and joins a batch. The server responds to a batch with a report on each
+//! message. A file is uploaded later, once the server has reported that it has the file's message.
+//!
+//! A message with a very long text or several files is split into *parts*. Each part is a record of
+//! its own, and `part_of` is set in all but the first.
 
 use std::collections::{BTreeMap, HashMap};
 use std::{io, mem};
@@ -16,34 +23,37 @@ use super::connection::{Connection, unexpected};
 use super::content;
 use super::convert::{Converted, Converter};
 use super::links::Links;
-use super::state::Pins;
+use super::state::{PinnedMessage, Pins};
 use super::summary::Summary;
 use super::threads::Threads;
 
 /// A batch ends at about this size, so that writing it doesn't stall the server's event loop.
 const BATCH_BYTES: usize = IMPORT_WINDOW_BYTES / 2;
-/// What an event takes besides its text, roughly.
-const EVENT_BYTES: usize = 2 * EVENT_OVERHEAD_BYTES;
-/// Files are uploaded in groups of about this many, because each group first waits for the disk.
+/// An estimate of an event's size, apart from its text.
+const EVENT_BYTES_WITHOUT_TEXT: usize = 2 * EVENT_OVERHEAD_BYTES;
+/// Files are uploaded in groups of about this many, because before each group, the server waits
+/// until the messages are on its disk.
 const FILES_PER_GROUP: usize = 32;
 
-/// What the server has said about the rooms.
+/// Which rooms accept no messages or only a limited number, according to the server.
 #[derive(Default)]
 pub(super) struct RoomLimits<'a> {
-    /// Why the messages of these rooms are not imported.
+    /// The rooms whose messages are not imported, by their IDs in the archive, with the reason.
     pub(super) skipped: HashMap<&'a str, String>,
     /// For each room whose retention limits the number of messages, how many more fit.
     pub(super) capacities: HashMap<RoomId, u64>,
 }
 
-/// The step of an import that sends the messages.
+/// Sends the messages of one archive. `'a` is the lifetime of the archive, and `'run` is that of
+/// the borrows from the import that runs this step.
 pub(super) struct MessageSender<'a, 'run> {
     archive: &'a Archive,
     server: &'run mut Connection<'a>,
     summary: &'run mut Summary<'a>,
     rooms: RoomLimits<'a>,
-    /// The files that are still to be uploaded, each with its message, which the server has.
-    uploads: Vec<(Identity, CheckedFile)>,
+    /// The files that are still to be uploaded, each with the stored message that it belongs to.
+    pending_uploads: Vec<(Identity, CheckedFile)>,
+    /// The pinned messages so far. A later step of the import pins them.
     pins: Pins,
 }
 
@@ -54,10 +64,11 @@ impl<'a, 'run> MessageSender<'a, 'run> {
         summary: &'run mut Summary<'a>,
         rooms: RoomLimits<'a>,
     ) -> Self {
-        Self { archive, server, summary, rooms, uploads: Vec::new(), pins: BTreeMap::new() }
+        Self { archive, server, summary, rooms, pending_uploads: Vec::new(), pins: BTreeMap::new() }
     }
 
     /// Sends all messages and their files. Returns the messages that are pinned in the archive.
+    /// `source` is the name of the exported chat, from which IDs are derived.
     pub(super) fn send_all(mut self, source: &str) -> io::Result<Pins> {
         let archive = self.archive;
         let mut converter = Converter::new(archive, source);
@@ -68,16 +79,18 @@ impl<'a, 'run> MessageSender<'a, 'run> {
 
         let mut links = Links::find(archive, web_address)?;
         let mut batch = Vec::new();
-        let mut bytes = 0;
+        let mut batch_bytes = 0;
         let mut records = archive.messages();
         while let Some(next) = records.next_with_additions() {
             let (record, additions) = next.map_err(|error| io::Error::other(error.to_string()))?;
             self.server.bar.inc(1);
 
-            // The parts of a message share a batch, so that none is taken for a later addition.
-            if bytes >= BATCH_BYTES && record.part_of.is_none() {
+            // All parts of a message go into one batch. The server would treat a part in a later
+            // batch as an addition to a message of an earlier import.
+            let is_first_part = record.part_of.is_none();
+            if batch_bytes >= BATCH_BYTES && is_first_part {
                 self.send_batch(mem::take(&mut batch))?;
-                bytes = 0;
+                batch_bytes = 0;
             }
 
             let mut converted = converter.convert(&record, &additions);
@@ -86,49 +99,59 @@ impl<'a, 'run> MessageSender<'a, 'run> {
                 continue;
             }
 
-            if let Some(file) = &record.file
-                && let Err(error) = converted.attach(archive, file)
-            {
+            let attached = match &record.file {
+                Some(file) => converted.attach_file(archive, file),
+                None => Ok(()),
+            };
+            if let Err(error) = attached {
                 let example = || format!("{}: {error}", converted.location);
-                if record.part_of.is_some() {
+                if !is_first_part {
+                    // A further part with a file exists only for that file.
                     self.summary.skipped.add("its file is missing or damaged", example);
                     continue;
                 }
                 self.summary.notes.add("file left out: it is missing or damaged", example);
             }
 
-            threads.link(self.server, &record, &mut converted)?;
-            links.observe(&record, converted.message.identity);
+            threads.resolve(self.server, &record, &mut converted)?;
+            links.record_if_target(&record, converted.message.identity);
             links.rewrite(&mut converted.message.text);
-            content::mark(&mut converted, additions.content, archive, &links);
+            content::set_kind(&mut converted, additions.content, archive, &links);
 
-            bytes += converted.message.event_count() * EVENT_BYTES + record.text.len();
+            batch_bytes +=
+                converted.message.event_count() * EVENT_BYTES_WITHOUT_TEXT + record.text.len();
             if converted.file.is_some() {
-                // This ends the batch after about one group of files.
-                bytes += BATCH_BYTES / FILES_PER_GROUP;
+                // A file counts as a share of the batch, so that a batch has at most about one
+                // group of files.
+                batch_bytes += BATCH_BYTES / FILES_PER_GROUP;
             }
             batch.push(converted);
         }
 
         self.send_batch(batch)?;
-        self.upload()?;
+        self.upload_pending_files()?;
         Ok(self.pins)
     }
 
+    /// Sends a batch and handles the server's reports. Then uploads the pending files, if they make
+    /// up a group.
     fn send_batch(&mut self, batch: Vec<Converted>) -> io::Result<()> {
         let messages = batch.iter().map(|converted| converted.message.clone()).collect();
         let Response::Messages(reports) = self.server.call(&Request::Messages(messages))? else {
             return Err(unexpected());
         };
         for (sent, report) in batch.into_iter().zip(reports) {
-            self.record(sent, report);
+            self.handle_report(sent, report);
         }
 
-        if self.uploads.len() >= FILES_PER_GROUP { self.upload() } else { Ok(()) }
+        if self.pending_uploads.len() >= FILES_PER_GROUP {
+            self.upload_pending_files()?;
+        }
+        Ok(())
     }
 
     /// Counts the server's report on a message, and remembers the message's file and pin for later.
-    fn record(&mut self, sent: Converted, report: ImportReport) {
+    fn handle_report(&mut self, sent: Converted, report: ImportReport) {
         let Converted { message, location, losses, file, is_pinned } = sent;
         let room = message.identity.room;
         self.summary.count(&report, &location);
@@ -136,6 +159,8 @@ impl<'a, 'run> MessageSender<'a, 'run> {
             for loss in losses {
                 self.summary.notes.add(loss, || location.clone());
             }
+
+            // In a full room, retention will delete an old message for each new one.
             match self.rooms.capacities.get_mut(&room) {
                 Some(0) => self.summary.over_retention += 1,
                 Some(capacity) => *capacity -= 1,
@@ -143,30 +168,37 @@ impl<'a, 'run> MessageSender<'a, 'run> {
             }
         }
 
-        // The carrier is the message, or the further part of it, to which the file is attached.
-        if let Some((carrier, outcome)) = report.file
+        // The server reports which message carries the file. That is a new part if an earlier
+        // import has stored the message without its file.
+        if let Some((carrier, file_outcome)) = report.file
             && let Some(file) = file
         {
             if self.summary.is_dry_run {
-                self.summary.files += u64::from(outcome == ImportOutcome::Added);
-            } else if outcome.is_stored() {
-                self.uploads.push((carrier, file));
+                self.summary.files += u64::from(file_outcome == ImportOutcome::Added);
+            } else if file_outcome.is_stored() {
+                self.pending_uploads.push((carrier, file));
             }
         }
 
         // A deleted message still counts towards the limit on pins, so that every run pins the same
         // messages.
         if is_pinned && (report.outcome.is_stored() || report.outcome == ImportOutcome::Deleted) {
-            self.pins.entry(room).or_default().push((message.identity, location));
+            self.pins
+                .entry(room)
+                .or_default()
+                .push(PinnedMessage { identity: message.identity, location });
         }
     }
 
-    fn upload(&mut self) -> io::Result<()> {
-        for (message, file) in mem::take(&mut self.uploads) {
+    /// Offers each pending file to the server, and uploads those that it needs.
+    fn upload_pending_files(&mut self) -> io::Result<()> {
+        for (message, file) in mem::take(&mut self.pending_uploads) {
             let offer = Request::File(message, Box::new(file.attachment.clone()));
-            if self.server.is_needed(&offer)? {
-                let send = |part, bytes| self.server.call(&Request::Part(part, bytes)).map(drop);
-                file.upload(self.archive, send)?;
+            let is_needed = self.server.offer_file(&offer)?;
+            if is_needed {
+                let send_file_part =
+                    |file_part, bytes| self.server.call(&Request::Part(file_part, bytes)).map(drop);
+                file.upload(self.archive, send_file_part)?;
                 self.summary.files += 1;
             }
         }

@@ -1,5 +1,19 @@
-//! The result of an import, which accounts for every message entry of the archive.
+//! The summary that `chatty-server import` prints at its end, as text or as JSON.
+//!
+//! The summary accounts for every *entry*, which is a message as the export lists it. An entry with
+//! a very long text or several files is split into several messages, so the counts add up like
+//! this:
+//!
+//! ```text
+//! entries + added by splitting = imported + present + skipped
+//! ```
+//!
+//! A *note* reports anything else that was changed or left out. Skipped messages and notes are
+//! counted in a [`Tally`], which has a count and one example for each reason. There are two tallies
+//! of each: the export's [`Catalog`] has those from reading the export, and the [`Summary`] has
+//! those from sending it to the server.
 
+use std::collections::HashSet;
 use std::fmt;
 
 use chatty_archive::record::{self, RoomKind};
@@ -12,27 +26,34 @@ use serde_json::{Value, json};
 /// What an import has done, or a dry run would do.
 pub(super) struct Summary<'a> {
     catalog: &'a Catalog,
+    /// The name of the exported chat, from which the imported IDs are derived.
     pub(super) source: &'a str,
     pub(super) is_dry_run: bool,
+    /// Whether `--repair` was given, which corrects the messages of an earlier import.
     is_repair: bool,
+    /// How many of the export's users the cluster didn't have yet.
     pub(super) new_users: u64,
+    /// Each room that was sent, with what the server did with it.
     pub(super) rooms: Vec<(&'a record::Room, RoomOutcome)>,
-    /// The IDs of the rooms of closed teams that are imported as public.
-    pub(super) kept_public: std::collections::HashSet<&'a str>,
+    /// The export's IDs of the rooms that are imported as public, although the catalog lists them
+    /// as private. They are public channels of a Mattermost team that some users can't join.
+    pub(super) kept_public: HashSet<&'a str>,
+    /// How many messages this run has added.
     imported: u64,
-    /// The messages that an earlier import has already added.
+    /// How many messages an earlier import had already added.
     present: u64,
-    /// Those of the present messages whose text or reactions were corrected.
+    /// How many of the present messages had their text or reactions corrected.
     repaired: u64,
     pub(super) pins: u64,
-    pub(super) archived: u64,
+    pub(super) archived_rooms: u64,
     pub(super) emoji: u64,
-    /// The files that were uploaded.
+    /// How many files were uploaded.
     pub(super) files: u64,
-    /// Imported messages beyond their room's limit on the number of messages.
+    /// By how many messages the import exceeds the rooms' retention limits on their number.
     pub(super) over_retention: u64,
-    /// The messages that this run has skipped. The catalog counts those skipped while reading.
+    /// The messages that were skipped while sending.
     pub(super) skipped: Tally,
+    /// The notes from downloading and sending.
     pub(super) notes: Tally,
 }
 
@@ -49,17 +70,18 @@ impl<'a> Summary<'a> {
             present: 0,
             repaired: 0,
             pins: 0,
-            archived: 0,
+            archived_rooms: 0,
             emoji: 0,
             files: 0,
             over_retention: 0,
             skipped: Tally::default(),
             notes: Tally::default(),
-            kept_public: std::collections::HashSet::new(),
+            kept_public: HashSet::new(),
         }
     }
 
-    /// Counts a message that the server has seen. `location` says where it is in the archive.
+    /// Counts the server's report on one message. `location` says where the message is in the
+    /// export.
     pub(super) fn count(&mut self, report: &ImportReport, location: &str) {
         let example = |outcome: &ImportOutcome| match outcome {
             ImportOutcome::FileRefused(cause) | ImportOutcome::Invalid(cause) => {
@@ -70,9 +92,13 @@ impl<'a> Summary<'a> {
         match &report.outcome {
             ImportOutcome::Added => self.imported += 1,
             ImportOutcome::Present => self.present += 1,
-            outcome => return self.skipped.add(skip_reason(outcome), || example(outcome)),
+            outcome => {
+                self.skipped.add(skip_reason(outcome), || example(outcome));
+                return;
+            }
         }
 
+        // The server has the message, but may have refused its file.
         if let Some((_, outcome)) = &report.file
             && !outcome.is_stored()
         {
@@ -89,20 +115,23 @@ impl<'a> Summary<'a> {
         }
     }
 
+    /// How many messages were skipped, while either reading or sending.
     fn skipped_total(&self) -> u64 {
         self.catalog.skipped.total() + self.skipped.total()
     }
 
     /// How many extra messages come from splitting long entries and those with several files.
     fn added_by_splitting(&self) -> u64 {
-        (self.catalog.messages + self.catalog.skipped.total()).saturating_sub(self.catalog.entries)
+        let after_splitting = self.catalog.messages + self.catalog.skipped.total();
+        after_splitting.saturating_sub(self.catalog.entries)
     }
 
-    fn kind_of(&self, room: &chatty_archive::record::Room) -> RoomKind {
+    /// The kind that a room has after the import.
+    fn imported_kind(&self, room: &record::Room) -> RoomKind {
         if self.kept_public.contains(room.id.as_str()) { RoomKind::Public } else { room.kind }
     }
 
-    /// The form that `--json` prints.
+    /// The summary as `--json` prints it.
     pub(super) fn to_json(&self) -> Value {
         let rooms = self.rooms.iter().map(|(room, outcome)| {
             let (status, name, reason) = match outcome {
@@ -111,7 +140,7 @@ impl<'a> Summary<'a> {
                 RoomOutcome::Skipped(cause) => ("skipped", None, Some(cause)),
             };
             json!({
-                "id": room.id, "kind": self.kind_of(room), "original_name": room.name,
+                "id": room.id, "kind": self.imported_kind(room), "original_name": room.name,
                 "status": status, "name": name, "reason": reason,
             })
         });
@@ -128,7 +157,7 @@ impl<'a> Summary<'a> {
             "files": self.files,
             "repaired": self.repaired,
             "pins": self.pins,
-            "archived_rooms": self.archived,
+            "archived_rooms": self.archived_rooms,
             "emoji": self.emoji,
             "users": self.catalog.users.len(),
             "new_users": self.new_users,
@@ -138,10 +167,11 @@ impl<'a> Summary<'a> {
         })
     }
 
+    /// Writes the number of rooms, and a line for each room that was renamed or skipped.
     fn write_rooms(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let outcomes = self.rooms.iter().map(|(_, outcome)| outcome);
-        let new = outcomes.filter(|outcome| matches!(outcome, RoomOutcome::Created(_))).count();
-        writeln!(f, "Rooms: {} ({new} new)", self.rooms.len())?;
+        let created = outcomes.filter(|outcome| matches!(outcome, RoomOutcome::Created(_))).count();
+        writeln!(f, "Rooms: {} ({created} new)", self.rooms.len())?;
 
         for (room, outcome) in &self.rooms {
             let original = printable(if room.name.is_empty() { &room.id } else { &room.name });
@@ -149,8 +179,8 @@ impl<'a> Summary<'a> {
                 RoomOutcome::Created(name)
                     if room.kind != RoomKind::Direct && *name != room.name =>
                 {
-                    let kind =
-                        if self.kind_of(room) == RoomKind::Public { "public" } else { "private" };
+                    let is_public = self.imported_kind(room) == RoomKind::Public;
+                    let kind = if is_public { "public" } else { "private" };
                     writeln!(f, "  The {kind} room {original} gets the name {name}.")?;
                 }
                 RoomOutcome::Skipped(reason) => writeln!(f, "  {original} is skipped: {reason}.")?,
@@ -161,6 +191,7 @@ impl<'a> Summary<'a> {
     }
 }
 
+/// Describes why the server didn't store a message or its file.
 const fn skip_reason(outcome: &ImportOutcome) -> &'static str {
     match outcome {
         ImportOutcome::Deleted => "deleted since an earlier import",
@@ -176,6 +207,7 @@ const fn skip_reason(outcome: &ImportOutcome) -> &'static str {
     }
 }
 
+/// Describes a difference between the export and a stored message that a repair couldn't correct.
 const fn unrepaired_note(difference: Unrepaired) -> &'static str {
     match difference {
         Unrepaired::EditedByUser => "text not repaired: a user has edited it",
@@ -187,11 +219,12 @@ const fn unrepaired_note(difference: Unrepaired) -> &'static str {
     }
 }
 
-/// An archive's text without the characters that would control a terminal.
+/// Replaces the control characters in a text from the export, which could manipulate a terminal.
 fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
 }
 
+/// Returns a JSON object for each reason in the tallies.
 fn tallies_to_json(tallies: [&Tally; 2]) -> Vec<Value> {
     let mut objects = Vec::new();
     for (reason, count, example) in tallies.into_iter().flat_map(Tally::iter) {
@@ -200,6 +233,7 @@ fn tallies_to_json(tallies: [&Tally; 2]) -> Vec<Value> {
     objects
 }
 
+/// Writes a line for each reason in the tallies, with its count and its first case.
 fn write_tallies(f: &mut fmt::Formatter<'_>, tallies: [&Tally; 2]) -> fmt::Result {
     for (reason, count, example) in tallies.into_iter().flat_map(Tally::iter) {
         let line = printable(&format!("{reason} (first: {example})"));
@@ -219,24 +253,24 @@ impl fmt::Display for Summary<'_> {
             more => writeln!(f, "Messages: {}, and {more} more from splitting", catalog.entries)?,
         }
 
-        let verb = if self.is_dry_run { "to import" } else { "imported" };
-        writeln!(f, "{:>7} {verb}", self.imported)?;
+        let import_verb = if self.is_dry_run { "to import" } else { "imported" };
+        writeln!(f, "{:>7} {import_verb}", self.imported)?;
         writeln!(f, "{:>7} already present", self.present)?;
         writeln!(f, "{:>7} skipped", self.skipped_total())?;
         write_tallies(f, [&catalog.skipped, &self.skipped])?;
         if self.is_repair {
-            let verb = if self.is_dry_run { "to repair" } else { "repaired" };
-            writeln!(f, "Messages {verb}: {}", self.repaired)?;
+            let repair_verb = if self.is_dry_run { "to repair" } else { "repaired" };
+            writeln!(f, "Messages {repair_verb}: {}", self.repaired)?;
         }
 
         let counts = [
             ("Files", self.files),
             ("Pins", self.pins),
-            ("Archived rooms", self.archived),
+            ("Archived rooms", self.archived_rooms),
             ("Custom emoji", self.emoji),
         ];
         for (label, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
-            writeln!(f, "{label} {verb}: {count}")?;
+            writeln!(f, "{label} {import_verb}: {count}")?;
         }
 
         if catalog.notes.total() + self.notes.total() > 0 {

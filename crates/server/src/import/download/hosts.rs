@@ -1,4 +1,8 @@
-//! Which hosts a download may contact, and which of them may see a token.
+//! Decides which hosts a download may contact, and which of them may see a Slack token.
+//!
+//! The links come from an export and from redirects, so they could lead anywhere. Only Slack's own
+//! file hosts are contacted, and only over HTTPS. [`Host`] classifies a link, and [`Token`] can
+//! tell whether a link contains a token.
 
 use std::io;
 
@@ -9,20 +13,22 @@ const PRIVATE_HOSTS: [&str; 2] = ["files.slack.com", "files-origin.slack.com"];
 /// The domains of photos, emoji and public files.
 const PUBLIC_DOMAINS: [&str; 2] = ["slack-edge.com", "slack-files.com"];
 
-/// What a link leads to.
+/// The kind of host that a link leads to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Host {
     /// A file host that needs a token.
     Private,
     /// A file host that must not see a token.
     Public,
-    /// A workspace's site, to which Slack redirects those who have to log in. It is not contacted.
+    /// A workspace's own site, to which Slack redirects a request that needs a login. It is not
+    /// contacted.
     Workspace,
     /// Anything else. It is not contacted.
     Other,
 }
 
 impl Host {
+    /// Classifies a URL. One that is not HTTPS, or has a port or a user name, is [`Self::Other`].
     pub(super) fn of(url: &Url) -> Self {
         let Some(host) = url.domain() else { return Self::Other };
         // The authority differs from the host if the URL has a port or a user name.
@@ -51,6 +57,7 @@ fn is_in_domain(host: &str, domain: &str) -> bool {
 pub(super) struct Token(String);
 
 impl Token {
+    /// Parses a token, ignoring whitespace around it.
     pub(super) fn new(text: &str) -> io::Result<Self> {
         let token = text.trim();
         if !token.starts_with("xox") || !token.bytes().all(|byte| byte.is_ascii_graphic()) {
@@ -59,16 +66,18 @@ impl Token {
         Ok(Self(token.to_owned()))
     }
 
-    /// The token that an export adds to its links.
-    pub(super) fn in_link(url: &Url) -> Option<Self> {
+    /// The token in a link's query, as in `?t=xoxe-…`. Slack's export adds one to its links.
+    pub(super) fn from_query(url: &Url) -> Option<Self> {
         url.query_pairs().find_map(|(_, value)| Self::new(&value).ok())
     }
 
-    pub(super) fn is_in(&self, url: &Url) -> bool {
+    /// Whether the URL contains this token, either literally or percent-encoded in its query.
+    pub(super) fn appears_in(&self, url: &Url) -> bool {
         url.as_str().contains(&self.0)
             || url.query_pairs().any(|(_, value)| value.contains(&self.0))
     }
 
+    /// The value of the `Authorization` header that presents this token.
     pub(super) fn authorization(&self) -> String {
         format!("Bearer {}", self.0)
     }
