@@ -1,10 +1,15 @@
-//! The `chatty-server` program: its commands, and the web app that it embeds.
+//! The library behind the `chatty-server` program: its commands, and the web app that it embeds.
 //!
-//! [`commands`] parses the command line. `cluster` sets up and manages servers, `up` runs a whole
-//! cluster on one machine, and `import` reads another chat's export. [`run`] runs a server, which
-//! consists of [`chatty_runtime`] and [`chatty_services`].
+//! - [`commands`] parses the command line, and executes the chosen command.
+//! - `cluster` sets up and manages servers.
+//! - `import` adds another chat's history to a running cluster.
+//! - `up` runs a whole cluster on one machine.
+//! - [`run`] runs one server. The server's code is in [`chatty_runtime`] and [`chatty_services`].
+//!
+//! The other public modules are re-exported from those two crates.
 
-// Use the `console` module instead: it does not panic when its output is closed.
+// Print with `chatty_services::system::console`. Unlike `println!`, it does not panic when the
+// output is closed.
 #![warn(clippy::print_stdout, clippy::print_stderr)]
 
 pub mod commands;
@@ -16,7 +21,7 @@ pub mod run;
 pub use chatty_runtime::store;
 pub use chatty_services::{backup, config, control, data_dir, identity, init, runtime};
 
-/// Files and randomness.
+/// Helpers for files and random numbers.
 pub mod system {
     pub use chatty_runtime::system::{files, random};
 }

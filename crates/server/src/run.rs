@@ -1,4 +1,7 @@
-//! Runs one server with the embedded web app.
+//! Runs one server, for the commands `run` and `serve`.
+//!
+//! The server itself is in `chatty_services`. This module only adds the files of the web app, which
+//! are embedded in the program.
 
 use std::path::Path;
 
@@ -6,10 +9,11 @@ use chatty_services::enrolment::discovery::Peers;
 use chatty_services::gateway::web::WebFiles;
 pub use chatty_services::run::RunError;
 
-/// `build.rs` generates the list. It is in this crate so that a new web app recompiles no other.
+/// The name and contents of each file of the web app. `build.rs` generates the list. It is in this
+/// crate so that a change to the web app recompiles no other crate.
 static WEB_FILES: WebFiles = include!(concat!(env!("OUT_DIR"), "/web_files.rs"));
 
-/// Runs the server of a configuration file until SIGTERM or SIGINT.
+/// Runs the server that this configuration file describes, until SIGTERM or SIGINT.
 ///
 /// # Errors
 /// See [`RunError`].
@@ -17,7 +21,8 @@ pub fn from_file(file: &Path) -> Result<(), RunError> {
     with_peers(file, None)
 }
 
-/// Like [`from_file`], with the peers of `serve`.
+/// Like [`from_file`], but also takes the `peers` that the command `serve` is given: the addresses
+/// of the cluster's servers, and the secret by which they recognize each other.
 pub(crate) fn with_peers(file: &Path, peers: Option<Peers>) -> Result<(), RunError> {
     chatty_services::run::until_stopped(file, peers, WEB_FILES)
 }
@@ -36,9 +41,10 @@ mod tests {
         let files: BTreeMap<_, _> = WEB_FILES.iter().copied().collect();
         assert!(files.contains_key("index.html.br"));
         for name in files.keys().filter_map(|name| name.strip_suffix(".br")) {
+            let gzip_name = format!("{name}.gz");
             let mut unpacked = Vec::new();
-            GzDecoder::new(files[&*format!("{name}.gz")]).read_to_end(&mut unpacked).unwrap();
-            assert!(unpacked == files[name], "{name}");
+            GzDecoder::new(files[gzip_name.as_str()]).read_to_end(&mut unpacked).unwrap();
+            assert!(unpacked == files[name], "the gzip copy of {name} differs from the original");
         }
     }
 }

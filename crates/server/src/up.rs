@@ -1,15 +1,20 @@
-//! `chatty-server up` and `down`: a whole cluster on one machine.
+//! `chatty-server up` and `down`, which start and stop a whole cluster on one machine.
 //!
-//! Its servers are ordinary processes that outlive the terminal. There is no list of them: a server
-//! is found by the configuration file on its command line. So both commands can be repeated, can
-//! run concurrently, and also find servers that were started by hand.
+//! The cluster lives in one folder, whose paths a [`Layout`] gives. That folder has `client.toml`,
+//! which lists the servers, and a folder for each server. A cluster is *adopted* if it has a
+//! roster, so that servers can join and leave. `up` creates adopted clusters, but also starts those
+//! that have a fixed list of servers instead.
 //!
-//! - `location.rs`: the folder and the ports
-//! - `members.rs`: adding and removing servers
-//! - `server.rs`: finding or starting one server
-//! - `process.rs`: its process
-//! - `status.rs`: querying the servers
-//! - `output.rs`: what is printed
+//! The servers are ordinary processes that outlive the terminal. There are no PID files: a server's
+//! process is found by the configuration file on its command line. So both commands can be
+//! repeated, can run concurrently, and also find servers that were started by hand.
+//!
+//! - `location`: choosing the folder and checking the ports
+//! - `members`: adding and removing servers
+//! - `server`: starting one server unless it is running
+//! - `process`: finding and signalling a server's process
+//! - `status`: asking the servers whether they are ready
+//! - `output`: what `up` prints
 
 mod status;
 mod error;
@@ -19,7 +24,7 @@ mod process;
 mod server;
 mod output;
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -37,20 +42,24 @@ use process::Process;
 use server::Server;
 use status::ServerStatus;
 
-/// Time for all servers to start and to link to each other.
-const LINK_LIMIT: Duration = Duration::from_secs(60);
+/// How long the servers may take to start and to link to each other.
+const START_LIMIT: Duration = Duration::from_secs(60);
 /// A progress message is printed after waiting this long.
 const PROGRESS_AFTER: Duration = Duration::from_secs(1);
-/// Time for a server to stop. After that it is killed.
+/// How long a server may take to stop before it is killed.
 const STOP_LIMIT: Duration = Duration::from_secs(10);
-/// The IRC ports follow the servers' ports at the next multiple of this distance.
+/// A server's IRC port is a multiple of this above its main port. For example, three servers on the
+/// ports 7400 to 7402 serve IRC on 7410 to 7412.
 const IRC_PORT_STEP: u16 = 10;
-/// The polling interval while waiting.
+/// How long to sleep between two checks of something that is being waited for.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Creates the cluster on first use, starts any stopped servers, waits until all are linked, and
-/// prints the next steps. `dir` is the path as the user gave it. `count`, `port` and `guests`
-/// configure a new cluster, and must match an existing one. `serves_irc` only affects a new one.
+/// prints the next steps.
+///
+/// `dir` is the cluster's folder as the user gave it. `count` (the number of servers), `port` (the
+/// first server's) and `guests` configure a new cluster. If they are given for an existing cluster,
+/// they must match it. `serves_irc` only affects a new cluster.
 ///
 /// # Errors
 /// See [`UpError`]. Servers that started keep running, since two of three are enough to chat.
@@ -64,8 +73,10 @@ pub fn up(
     let folder = location::folder(dir)?;
     let mut cluster = create_or_open(&folder, count, port, guests, serves_irc)?;
     if cluster.layout.is_adopted() {
+        // Update the list of servers from the roster.
         cluster = members::open(Some(&folder))?;
-        // Servers that joined from other folders are started there.
+
+        // Leave out the servers that joined from other folders, because they are started there.
         cluster = cluster.with_only(|server| cluster.layout.server(&server.name).dir.exists());
     }
 
@@ -74,8 +85,9 @@ pub fn up(
     }
 
     join_empty_servers(&cluster)?;
-    let statuses =
-        start(&cluster, "all servers are ready and linked to each other", status::all_ready)?;
+    let goal = "all servers are ready and linked to each other";
+    let statuses = start_and_wait(&cluster, goal, status::all_ready)?;
+
     let table = output::table(&cluster, &statuses);
     if !status::all_ready(&statuses) {
         print_out(table.trim_end())?;
@@ -84,14 +96,16 @@ pub fn up(
 
     warn_of_quick_build();
     let mut steps = output::next_steps(&cluster, dir);
-    if output::lead_with_owner_link(&cluster) {
+    let has_printed_link = output::print_owner_link_if_needed(&cluster);
+    if has_printed_link {
         steps.extend(output::failover_suggestion(&cluster));
     }
     Ok(print_out(format!("{table}\n{}\n\n{}", cluster.url(), steps.trim_end()))?)
 }
 
-/// Starts only these servers of an existing cluster, and returns when they respond. It does not
-/// wait for links, since the others may be down. Named servers are assumed to be local.
+/// Starts only the named servers of an existing cluster, and returns when they respond. It does not
+/// wait for links, since the other servers may be down. The named ones must be on this machine,
+/// which is not checked.
 ///
 /// # Errors
 /// See [`UpError`]. Servers that did start keep running.
@@ -101,30 +115,37 @@ pub fn up_only(names: &[String], dir: Option<&Path>) -> Result<(), UpError> {
     cluster.servers = named.collect::<Result<Vec<_>, _>>()?;
 
     join_empty_servers(&cluster)?;
-    let statuses = start(&cluster, "they respond", status::all_respond)?;
+    let statuses = start_and_wait(&cluster, "they respond", status::all_respond)?;
     for (ServerAddr { name, .. }, status) in cluster.servers.iter().zip(statuses) {
         if status.is_none() {
-            let log = cluster.layout.server(name).dir.join(server::LOG);
+            let log = cluster.layout.server(name).dir.join(server::LOG_FILE);
             return Err(UpError::NoResponse { name: name.clone(), log });
         }
     }
     Ok(())
 }
 
-/// Makes the servers that have no data join the cluster. The others are started first, so that there is one to join.
+/// Makes those of the `wanted` servers that have no data join the cluster, and starts them. The
+/// other wanted servers are started first, so that there is a cluster to join.
 fn join_empty_servers(wanted: &Cluster) -> Result<(), UpError> {
     let is_empty = |server: &ServerAddr| members::is_empty(&wanted.layout, &server.name);
-    let empty = wanted.with_only(is_empty).servers;
-    if !empty.is_empty() {
-        start(&wanted.with_only(|server| !is_empty(server)), "they respond", status::all_respond)?;
+    let empty_servers = wanted.with_only(is_empty).servers;
+    if empty_servers.is_empty() {
+        return Ok(());
     }
-    for server in &empty {
-        members::join_empty(&mut init::open(wanted.layout.dir())?, server)?;
+
+    let with_data = wanted.with_only(|server| !is_empty(server));
+    start_and_wait(&with_data, "they respond", status::all_respond)?;
+
+    for server in &empty_servers {
+        // `wanted` may lack some servers, but joining needs all of them.
+        let mut whole_cluster = init::open(wanted.layout.dir())?;
+        members::join_empty(&mut whole_cluster, server)?;
     }
     Ok(())
 }
 
-/// The folder of the cluster that `up` runs.
+/// The folder of the cluster that `up` runs: `dir` if the user gave one, or else the default.
 ///
 /// # Errors
 /// [`UpError::NoHome`].
@@ -132,18 +153,19 @@ pub fn folder(dir: Option<&Path>) -> Result<PathBuf, UpError> {
     location::folder(dir)
 }
 
-/// Whether the folder has no cluster yet.
+/// Whether the folder has no cluster yet: neither a record of issued certificates, nor
+/// `client.toml`.
 ///
 /// # Errors
-/// This user cannot check, so the folder belongs to someone else.
+/// This user cannot look into the folder, so it belongs to someone else.
 fn is_new(dir: &Path) -> Result<bool, UpError> {
     let layout = Layout::of(dir);
-    let is_there = |file: PathBuf| files::exists(&file).map_err(UpError::Folder);
-    Ok(!is_there(layout.record())? && !is_there(layout.client())?)
+    let exists = |file: PathBuf| files::exists(&file).map_err(UpError::Folder);
+    Ok(!exists(layout.record())? && !exists(layout.client())?)
 }
 
-/// Opens or creates the cluster in the folder. A new one is created only if its ports are free,
-/// because they are permanent.
+/// Opens or creates the cluster in the folder. The arguments are those of [`up`]. A new cluster is
+/// created only if its ports are free, because they are permanent.
 fn create_or_open(
     dir: &Path,
     count: Option<u16>,
@@ -153,32 +175,38 @@ fn create_or_open(
 ) -> Result<Cluster, UpError> {
     let was_new = is_new(dir)?;
     let mut spec = ClusterSpec { count, base_port: port, named: Vec::new() };
+    // How far each server's IRC port is above its main port.
     let mut irc_offset = None;
     if was_new {
-        let servers = count.unwrap_or(SERVERS);
+        let server_count = count.unwrap_or(SERVERS);
         let first_port = port.unwrap_or(PORT);
         if serves_irc {
-            irc_offset = Some(servers.div_ceil(IRC_PORT_STEP).saturating_mul(IRC_PORT_STEP));
+            irc_offset = Some(server_count.div_ceil(IRC_PORT_STEP).saturating_mul(IRC_PORT_STEP));
         }
-        let port_count = servers.saturating_add(irc_offset.unwrap_or(0));
+
+        // The range reaches to the last IRC port, if there are any.
+        let port_count = server_count.saturating_add(irc_offset.unwrap_or(0));
         location::check_ports(first_port, port_count)?;
-        spec.count = Some(servers);
+
+        spec.count = Some(server_count);
         spec.base_port = Some(first_port);
     }
 
     let cluster = as_owner_of(dir, || -> Result<Cluster, UpError> {
-        // Secrets are protected by their own folders; clients need to read the rest.
+        // Everyone may read the folder, because clients need `client.toml`. The secrets inside
+        // it have stricter permissions.
         files::create_folder(dir, Readable::ByAll).map_err(UpError::Folder)?;
 
         // Canonicalize, since processes are found by this path.
         let dir = dir.canonicalize().map_err(FileError::new(dir, "resolving"))?;
-        let _guard = server::lock_file(&dir, File::open(&dir))?;
+        let _guard = server::lock_folder(&dir)?;
 
-        // Check again under the lock, because a concurrent `up` may have created the cluster meanwhile.
-        let is_first = is_new(&dir)?;
+        // Check again under the lock, because a concurrent `up` may have created the cluster
+        // meanwhile.
+        let is_still_new = is_new(&dir)?;
         let cluster =
             init::init_with(&dir, &spec, Setup { guests, starts_here: true, irc_offset })?;
-        if is_first {
+        if is_still_new {
             members::adopt_new(&cluster)?;
         }
         Ok(cluster)
@@ -190,33 +218,39 @@ fn create_or_open(
     Ok(cluster)
 }
 
-/// Starts the servers that are not running. Waits until their status satisfies `is_enough`, one
-/// fails to start, or the timeout passes. `until` describes the goal in the progress message.
+/// Starts the servers that are not running. Waits until their statuses satisfy `is_goal_reached`,
+/// until one fails to start, or for [`START_LIMIT`]. `goal` completes the progress message "waiting
+/// until …".
 ///
-/// Returns the last status of each server, or `None` for one that didn't respond.
-fn start(
+/// Returns the last status of each server, or `None` for one that didn't respond. It is not an
+/// error if the goal was not reached.
+fn start_and_wait(
     cluster: &Cluster,
-    until: &str,
-    is_enough: fn(&[Option<ServerStatus>]) -> bool,
+    goal: &str,
+    is_goal_reached: fn(&[Option<ServerStatus>]) -> bool,
 ) -> Result<Vec<Option<ServerStatus>>, UpError> {
-    let begin = |server: &ServerAddr| Server::start(&cluster.layout, &server.name);
-    let mut servers: Vec<Server> = cluster.servers.iter().map(begin).collect();
+    let start = |server: &ServerAddr| Server::start(&cluster.layout, &server.name);
+    let mut servers: Vec<Server> = cluster.servers.iter().map(start).collect();
+
     let began = Instant::now();
-    let mut is_reported = false;
+    let mut has_printed_progress = false;
     loop {
         for server in &mut servers {
             server.poll();
         }
 
-        let is_late = began.elapsed() >= LINK_LIMIT;
-        if is_late || !servers.iter().any(Server::is_starting) {
+        // Query the servers only once none of them is still starting, or when the time is up.
+        let is_timed_out = began.elapsed() >= START_LIMIT;
+        if is_timed_out || !servers.iter().any(Server::is_starting) {
             let statuses = status::query_all(cluster)?;
-            if is_late || servers.iter().any(Server::has_failed) || is_enough(&statuses) {
+            let has_any_failed = servers.iter().any(Server::has_failed);
+            if is_timed_out || has_any_failed || is_goal_reached(&statuses) {
                 return Ok(statuses);
             }
-            if !is_reported && began.elapsed() >= PROGRESS_AFTER {
-                print_err(format!("waiting until {until}"));
-                is_reported = true;
+
+            if !has_printed_progress && began.elapsed() >= PROGRESS_AFTER {
+                print_err(format!("waiting until {goal}"));
+                has_printed_progress = true;
             }
         }
         std::thread::sleep(POLL_INTERVAL);
@@ -229,20 +263,27 @@ fn start(
 /// # Errors
 /// See [`UpError`].
 pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
-    let homes = dir.map_or_else(crate::cluster::home::usual_folders, |dir| vec![dir.to_owned()]);
+    // Where a server may be that was not set up by `up`.
+    let server_folders = match dir {
+        Some(dir) => vec![dir.to_owned()],
+        None => crate::cluster::home::usual_folders(),
+    };
     let dir = location::folder(dir)?;
+
+    // Every cluster of `up` has this file.
     let client_file = Layout::of(&dir).client();
     let metadata = fs::metadata(&client_file);
     if metadata.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::NotFound) {
-        return Ok(print_out(no_cluster_message(&dir, &homes))?);
+        return Ok(print_out(no_cluster_message(&dir, &server_folders))?);
     }
     metadata.map_err(FileError::new(&client_file, "accessing"))?;
 
+    // Canonicalize, since processes are found by this path.
     let dir = dir.canonicalize().map_err(FileError::new(&dir, "resolving"))?;
     let cluster = init::open(&dir)?;
     let mut running = Vec::new();
     for server in &cluster.servers {
-        if let Some(process) = Process::of(&cluster.layout.server(&server.name).config()) {
+        if let Some(process) = Process::find(&cluster.layout.server(&server.name).config()) {
             running.push((server.name.to_string(), process));
         }
     }
@@ -257,18 +298,20 @@ pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
     Ok(print_out(message)?)
 }
 
-/// What `down` prints if `dir` has no cluster. If one of `homes` has a single server, the user probably meant that one.
-fn no_cluster_message(dir: &Path, homes: &[PathBuf]) -> String {
-    match homes.iter().find(|home| home.join("server.toml").exists()) {
-        Some(home) => format!(
+/// What `down` prints if `dir` has no cluster. If one of `server_folders` has the configuration of
+/// a server, the user probably meant to stop that server.
+fn no_cluster_message(dir: &Path, server_folders: &[PathBuf]) -> String {
+    match server_folders.iter().find(|folder| folder.join("server.toml").exists()) {
+        Some(folder) => format!(
             "`down` only stops what `up` started; to stop this server, run `chatty-server stop --dir {}`",
-            home.display()
+            folder.display()
         ),
         None => format!("no cluster in {}: nothing to stop", dir.display()),
     }
 }
 
-/// Asks the processes of these named servers to stop all at once, and kills those that take too long.
+/// Asks these servers to stop all at once, and kills those that take too long. Each is given as its
+/// name and its process.
 fn stop_processes(running: &[(String, Process)]) -> Result<(), UpError> {
     for (name, process) in running {
         process.signal(name, Signal::TERM)?;
@@ -277,10 +320,10 @@ fn stop_processes(running: &[(String, Process)]) -> Result<(), UpError> {
     }
 
     for (name, process) in running {
-        if !process.ends_within(STOP_LIMIT) {
+        if !process.wait_for_exit(STOP_LIMIT) {
             print_err(format!("{name} did not stop in {} s: killing it", STOP_LIMIT.as_secs()));
             process.signal(name, Signal::KILL)?;
-            if !process.ends_within(STOP_LIMIT) {
+            if !process.wait_for_exit(STOP_LIMIT) {
                 return Err(UpError::DidNotExit { name: name.clone(), pid: process.id() });
             }
         }

@@ -1,4 +1,5 @@
-//! The errors of `up` and `down`.
+//! The errors of `chatty-server up` and `down`, which start and stop a cluster on one machine. The
+//! messages are printed for the user.
 
 use std::io;
 use std::path::PathBuf;
@@ -8,8 +9,9 @@ use chatty_runtime::system::files::FileError;
 use chatty_services::config::ConfigError;
 use chatty_services::init::InitError;
 
-/// Formats the suggested `--port` value.
-fn first(free: Option<u16>) -> String {
+/// The value to suggest for `--port`: the first of a range of free ports, or a placeholder if no
+/// such range was found.
+fn suggested_port(free: Option<u16>) -> String {
     free.map_or_else(|| "BASE".to_owned(), |port| port.to_string())
 }
 
@@ -23,11 +25,11 @@ pub enum UpError {
     #[error("{0}; choose another folder with --dir")]
     Folder(FileError),
     /// A port of the new cluster is in use. Nothing was created.
-    #[error("127.0.0.1:{port} is in use by another program; choose other ports with --port {}", first(*free))]
+    #[error("127.0.0.1:{port} is in use by another program; choose other ports with --port {}", suggested_port(*free))]
     PortTaken {
         /// The port.
         port: u16,
-        /// The start of a range of free ports.
+        /// The start of a range of free ports, if one was found.
         free: Option<u16>,
     },
     /// The cluster has a server on another machine.
@@ -50,18 +52,18 @@ pub enum UpError {
     /// A file cannot be used.
     #[error(transparent)]
     File(#[from] FileError),
-    /// The servers of an adopted cluster could not be changed.
+    /// A step that reads or changes the cluster's roster has failed, such as a server's join.
     #[error("{0}")]
     Change(#[from] Box<dyn std::error::Error>),
     /// A socket or timer for querying the servers could not be created.
     #[error("cannot query the servers' status: {0}")]
     Query(String),
-    /// A server belongs to another user.
+    /// A server's process cannot be signalled, usually because it belongs to another user.
     #[error("cannot signal {name} (process {pid}): {source}; run this as the user who started it")]
     Signal {
         /// The server.
         name: String,
-        /// Its process.
+        /// Its process ID.
         pid: i32,
         /// The system error.
         source: io::Error,
@@ -71,22 +73,23 @@ pub enum UpError {
     DidNotExit {
         /// The server.
         name: String,
-        /// Its process.
+        /// Its process ID.
         pid: i32,
     },
-    /// A server that was started individually does not respond. If it exited, that was already
-    /// reported.
+    /// A server that was named in `up NAME` does not respond. If it exited, the reason has already
+    /// been printed.
     #[error("{name} does not respond; see {}", log.display())]
     NoResponse {
         /// The server.
         name: ServerName,
-        /// Its log.
+        /// Its log file.
         log: PathBuf,
     },
-    /// A server is not running or not linked. Which one was already reported.
+    /// A server is not ready or not linked. The table of servers, which has already been printed,
+    /// shows which one.
     #[error("the cluster is not fully up; see {}/NAME/log", servers.display())]
     NotReady {
-        /// The folder of the servers' folders.
+        /// The folder that contains a folder for each server.
         servers: PathBuf,
     },
 }

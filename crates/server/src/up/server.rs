@@ -1,5 +1,12 @@
-//! Makes sure that one server of a local cluster runs: finds its process or starts one, and reports
-//! why a start has failed.
+//! Makes sure that one server of a local cluster runs, for `chatty-server up`.
+//!
+//! [`Server::start`] finds the server's process, or else starts `chatty-server run` in the
+//! background, with its output in a log file. The caller then polls the [`Server`], which prints
+//! the end of that log if the process exits. Before a start, this module also finishes a wipe that
+//! was interrupted, and gives the server its cluster's roster if it lacks one.
+//!
+//! Commands may run concurrently, so there are two locks: [`lock_server`] for starting one server,
+//! and [`lock_folder`] for changing the files that the whole cluster shares.
 
 use std::fs::{self, File};
 use std::io;
@@ -25,103 +32,114 @@ use super::process::Process;
 use super::{POLL_INTERVAL, STOP_LIMIT, UpError, location};
 use crate::cluster::Outcome;
 
-/// A server's log, in its folder.
-pub(super) const LOG: &str = "log";
-/// A longer log is rotated at the next start.
+/// The name of the file in a server's folder that gets the server's output.
+pub(super) const LOG_FILE: &str = "log";
+/// A longer log is renamed to `log.old` at the next start.
 const LOG_BYTES_MAX: u64 = 32 * 1024 * 1024;
 /// How many lines of its log are shown if a server does not start.
 const LOG_LINES: usize = 5;
-/// A port that stays in use for longer than this is not held by an exiting server.
+/// How long to wait for an exiting server to release its port. If the port stays in use for longer,
+/// another program has it.
 const PORT_LIMIT: Duration = Duration::from_millis(300);
 
-/// A server that is to run.
+/// A server that `up` is waiting for.
 pub(super) struct Server {
+    /// The paths in the cluster's folder.
     layout: Layout,
     name: ServerName,
     state: State,
 }
 
+/// The result of trying to get a server running.
 enum State {
-    /// It was already running.
+    /// The server was already running.
     Found(Process),
-    /// This process has started it.
-    Started(Started),
-    /// It failed to start, which was already reported.
+    /// This command has started the server.
+    Spawned(SpawnedProcess),
+    /// The server failed to start, and the reason has been printed.
     Failed,
 }
 
-struct Started {
+/// A server's process that this command has started.
+struct SpawnedProcess {
     child: Child,
     config: Config,
     log: PathBuf,
-    /// The log offset at which this run's output starts.
-    log_from: usize,
+    /// The byte of the log at which the output of this process starts.
+    log_offset: usize,
 }
 
 impl Server {
-    /// Finds its process, or starts one and does not wait for it.
+    /// Finds the server's process, or starts one and does not wait for it. A failure is printed.
     pub(super) fn start(layout: &Layout, name: &ServerName) -> Self {
-        Self { layout: layout.clone(), name: name.clone(), state: State::begin(layout, name) }
+        Self { layout: layout.clone(), name: name.clone(), state: State::start(layout, name) }
     }
 
-    /// Checks the process, and reports why it exited if it failed to start. A server that was
-    /// killed just after it was found is restarted.
+    /// Checks whether the process has exited. If this command has started it, the start has failed,
+    /// and the reason is printed. If it was found running, the server is started again.
     pub(super) fn poll(&mut self) {
         self.state = match &mut self.state {
-            State::Found(process) if process.has_ended() => State::begin(&self.layout, &self.name),
-            State::Started(started) => match started.exit_reason() {
-                Some(reason) => State::failed(&self.name, &reason),
+            State::Found(process) if process.has_ended() => State::start(&self.layout, &self.name),
+            State::Spawned(spawned) => match spawned.exit_reason() {
+                Some(reason) => State::report_failure(&self.name, &reason),
                 None => return,
             },
             _ => return,
         };
     }
 
-    /// Whether it was started and does not answer yet.
+    /// Whether this command has started the server, and its control socket does not answer yet.
     pub(super) fn is_starting(&self) -> bool {
-        let State::Started(started) = &self.state else { return false };
-        control::listen_address(&started.config).is_err()
+        let State::Spawned(spawned) = &self.state else { return false };
+        control::listen_address(&spawned.config).is_err()
     }
 
-    /// Whether it could not start.
+    /// Whether the server could not start.
     pub(super) fn has_failed(&self) -> bool {
         matches!(self.state, State::Failed)
     }
 }
 
 impl State {
-    fn begin(layout: &Layout, name: &ServerName) -> Self {
-        find_or_start(layout, name).unwrap_or_else(|error| Self::failed(name, &error.to_string()))
+    /// Calls [`find_or_start`], and turns its error into [`Self::Failed`].
+    fn start(layout: &Layout, name: &ServerName) -> Self {
+        find_or_start(layout, name)
+            .unwrap_or_else(|error| Self::report_failure(name, &error.to_string()))
     }
 
-    fn failed(name: &ServerName, reason: &str) -> Self {
+    /// Prints why the server did not start, and returns [`Self::Failed`].
+    fn report_failure(name: &ServerName, reason: &str) -> Self {
         print_err(format!("{name} did not start:\n  {reason}"));
         Self::Failed
     }
 }
 
-impl Started {
-    /// Returns the last lines that the process has logged, or `None` if it is still running.
+impl SpawnedProcess {
+    /// Says why the process has exited, which is usually in the last lines that it has logged.
+    /// Returns `None` if it is still running.
     fn exit_reason(&mut self) -> Option<String> {
         let status = self.child.try_wait().ok().flatten()?;
+
         let log = fs::read(&self.log).unwrap_or_default();
-        let log = String::from_utf8_lossy(log.get(self.log_from..).unwrap_or_default());
-        let lines: Vec<&str> = log.lines().collect();
-        let end = lines.get(lines.len().saturating_sub(LOG_LINES)..).unwrap_or_default();
-        Some(if end.is_empty() {
+        let output = String::from_utf8_lossy(log.get(self.log_offset..).unwrap_or_default());
+        let lines: Vec<&str> = output.lines().collect();
+        let last_lines = &lines[lines.len().saturating_sub(LOG_LINES)..];
+        Some(if last_lines.is_empty() {
             format!("it exited without any output ({status})")
         } else {
-            end.join("\n  ")
+            last_lines.join("\n  ")
         })
     }
 }
 
+/// Finds the server's process and resumes it if it is paused, or else starts a new process.
 fn find_or_start(layout: &Layout, name: &ServerName) -> Result<State, UpError> {
-    let home = layout.server(name);
-    let _guard = lock_server(&home)?;
+    let server_layout = layout.server(name);
+    let _guard = lock_server(&server_layout)?;
     finish_wipe(layout, name)?;
-    let file = home.config();
-    if let Some(process) = Process::of(&file) {
+
+    let config_file = server_layout.config();
+    if let Some(process) = Process::find(&config_file) {
         if process.is_paused() {
             process.signal(name.as_str(), Signal::CONT)?;
             print_err(format!("{name} was paused: resuming it"));
@@ -129,57 +147,68 @@ fn find_or_start(layout: &Layout, name: &ServerName) -> Result<State, UpError> {
         return Ok(State::Found(process));
     }
 
-    let config = config::load(&file)?;
+    let config = config::load(&config_file)?;
     wait_for_release(&config);
     adopt_stopped(layout, &config)?;
-    Ok(State::Started(spawn(&home, &file, config)?))
+    Ok(State::Spawned(spawn(&server_layout, &config_file, config)?))
 }
 
-/// Starts `chatty-server run` with the configuration in `file`. Its output goes to the log.
-fn spawn(home: &ServerLayout, file: &Path, config: Config) -> Result<Started, FileError> {
-    let log = home.dir.join(LOG);
-    let opened = as_owner_of(&home.dir, || open_log(&log));
-    let (out, log_from) = opened.map_err(FileError::new(&log, "opening"))?;
-    let errors = out.try_clone().map_err(FileError::new(&log, "opening"))?;
+/// Starts `chatty-server run` with this configuration file. Its output goes to the log.
+fn spawn(
+    server_layout: &ServerLayout,
+    config_file: &Path,
+    config: Config,
+) -> Result<SpawnedProcess, FileError> {
+    let log = server_layout.dir.join(LOG_FILE);
+    let opened = as_owner_of(&server_layout.dir, || open_log(&log));
+    let (stdout, log_offset) = opened.map_err(FileError::new(&log, "opening"))?;
+    let stderr = stdout.try_clone().map_err(FileError::new(&log, "opening"))?;
 
     let program = std::env::current_exe().unwrap_or_else(|_| "chatty-server".into());
     let child = Command::new(&program)
         .args(["run", "--config"])
-        .arg(file)
-        .current_dir(&home.dir)
+        .arg(config_file)
+        .current_dir(&server_layout.dir)
         .stdin(Stdio::null())
-        .stdout(out)
-        .stderr(errors)
+        .stdout(stdout)
+        .stderr(stderr)
         // Use a separate process group, so that Ctrl-C and closing the terminal do not reach the
         // server.
         .process_group(0)
         .spawn()
         .map_err(FileError::new(&program, "starting"))?;
-    Ok(Started { child, config, log, log_from })
+    Ok(SpawnedProcess { child, config, log, log_offset })
 }
 
-/// Takes a server's lock. Everything that starts, stops or wipes a server does this first,
-/// including `scripts/cluster`.
+/// Waits for a server's lock, which is held until the returned file is dropped. Whatever starts or
+/// wipes a server takes this lock first, including `scripts/cluster`.
 ///
 /// # Errors
 /// Any I/O error.
-pub(super) fn lock_server(home: &ServerLayout) -> Result<File, FileError> {
-    let lock = home.dir.join("lock");
-    let open = || File::options().create(true).truncate(false).write(true).open(&lock);
-    as_owner_of(&home.dir, || lock_file(&lock, open()))
+pub(super) fn lock_server(server_layout: &ServerLayout) -> Result<File, FileError> {
+    let path = server_layout.dir.join("lock");
+    let open = || File::options().create(true).truncate(false).write(true).open(&path);
+    as_owner_of(&server_layout.dir, || lock_file(&path, open()))
 }
 
-/// Waits for an exclusive lock on the file, which is held until the file is dropped.
+/// Waits for the lock on the cluster's folder, which is held until the returned file is dropped.
 ///
 /// # Errors
 /// Any I/O error.
-pub(super) fn lock_file(path: &Path, opened: io::Result<File>) -> Result<File, FileError> {
+pub(super) fn lock_folder(dir: &Path) -> Result<File, FileError> {
+    lock_file(dir, File::open(dir))
+}
+
+/// Waits for an exclusive lock on a file. `opened` is the result of opening `path`, so that an
+/// error of either step is reported as a failure to lock.
+fn lock_file(path: &Path, opened: io::Result<File>) -> Result<File, FileError> {
     let locked = opened.and_then(|file| file.lock().map(|()| file));
     locked.map_err(FileError::new(path, "locking"))
 }
 
-/// Finishes a `scripts/cluster wipe` that was interrupted: a server must not start empty under its old
-/// identity, since the others count on what its old disk held.
+/// Finishes a `scripts/cluster wipe` that was interrupted. A wipe renames the data to `data.wiped`,
+/// gives the server a new identity, and then deletes that folder. The server must not start empty
+/// under its old identity, since the others count on what its old disk held.
 fn finish_wipe(layout: &Layout, name: &ServerName) -> Result<(), UpError> {
     let wiped = layout.server(name).dir.join("data.wiped");
     if !wiped.exists() {
@@ -188,8 +217,9 @@ fn finish_wipe(layout: &Layout, name: &ServerName) -> Result<(), UpError> {
 
     let dir = layout.dir();
     as_owner_of(dir, || -> Result<(), UpError> {
-        let _guard = lock_file(dir, File::open(dir))?;
-        // In an adopted cluster, the server has got its new identity by joining.
+        let _guard = lock_folder(dir)?;
+        // With a fixed list of servers, a new certificate gives the new identity. In an adopted
+        // cluster, which has a roster, the server has already got one by joining.
         if !layout.is_adopted() {
             init::reissue(dir, name.as_str())?;
         }
@@ -197,8 +227,9 @@ fn finish_wipe(layout: &Layout, name: &ServerName) -> Result<(), UpError> {
     })
 }
 
-/// Gives a stopped server the roster, if it was left out when its cluster changed from a fixed list
-/// of servers to a roster (the adoption).
+/// Gives a stopped server the roster and the key of the cluster's certificate authority, if it has
+/// no roster although the cluster is *adopted*. Adoption replaces a cluster's fixed list of servers
+/// with a roster, and leaves out the servers that are not running at the time.
 pub(super) fn adopt_stopped(layout: &Layout, config: &Config) -> Outcome {
     let Some(adoption) = Adoption::load(layout)? else { return Ok(()) };
     if roster_file::read(&config.data)?.is_some() {
@@ -207,9 +238,11 @@ pub(super) fn adopt_stopped(layout: &Layout, config: &Config) -> Outcome {
 
     let authority = init::load_authority(layout)?;
     let data = DataDir::open(&config.data, &credentials::load(config)?.identity)?;
-    let stored = as_owner_of(&config.data, || store_authority(config, &authority, adoption.view));
-    let stored = stored.map_err(|error| error.to_string())?;
-    Ok(data.save_roster(&stored)?)
+
+    // Storing the authority returns the roster in the form in which it is saved.
+    let roster = as_owner_of(&config.data, || store_authority(config, &authority, adoption.view));
+    let roster = roster.map_err(|error| error.to_string())?;
+    Ok(data.save_roster(&roster)?)
 }
 
 /// Waits for a server that was just killed to release its data and port. If something else holds
@@ -224,9 +257,10 @@ fn wait_for_release(config: &Config) {
     }
 }
 
-/// Opens a server's log, and returns it with its length.
+/// Opens a server's log for appending, and returns it with its length in bytes. A log that has
+/// grown too long is replaced with a new one.
 fn open_log(log: &Path) -> io::Result<(File, usize)> {
-    if fs::metadata(log).is_ok_and(|log| log.len() > LOG_BYTES_MAX) {
+    if fs::metadata(log).is_ok_and(|metadata| metadata.len() > LOG_BYTES_MAX) {
         fs::rename(log, log.with_extension("old"))?;
     }
     let file = File::options().create(true).append(true).open(log)?;

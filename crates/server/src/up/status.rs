@@ -1,4 +1,7 @@
-//! Queries the status of a cluster's servers as an ordinary client, like `chatty status`.
+//! Asks a cluster's servers for their status, so that `chatty-server up` can wait until they are
+//! ready. It connects as an ordinary client, as `chatty status` does.
+//!
+//! The result is a list with an entry for each server, which is `None` if the server didn't answer.
 
 use std::time::Duration;
 
@@ -11,44 +14,46 @@ use chatty_services::init::Cluster;
 
 use super::UpError;
 
-/// Time for a server to answer.
+/// How long a server may take to answer, including the time to connect.
 const ANSWER_LIMIT: Duration = Duration::from_millis(2500);
-/// How long the servers have to receive the close.
+/// How long to wait for the servers to learn that the connections are closed.
 const CLOSE_LIMIT: Duration = Duration::from_millis(50);
 /// The minimum retry delay for a busy server, in milliseconds.
 const RETRY_MIN_MS: u32 = 50;
 
-/// The status of a server.
+/// The part of a server's [`Status`] that `up` needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct ServerStatus {
     /// Its current state.
     pub(super) state: ServerState,
-    /// The number of servers that it is linked to.
-    pub(super) linked: usize,
+    /// The number of other servers that it is linked to.
+    pub(super) link_count: usize,
 }
 
 impl ServerStatus {
     fn of(status: &Status) -> Self {
-        let linked = status.links.iter().filter(|link| link.state == LinkState::Up).count();
-        Self { state: status.state, linked }
+        let link_count = status.links.iter().filter(|link| link.state == LinkState::Up).count();
+        Self { state: status.state, link_count }
     }
 }
 
 /// Whether all servers have answered.
-pub(super) fn all_respond(seen: &[Option<ServerStatus>]) -> bool {
-    seen.iter().all(Option::is_some)
+pub(super) fn all_respond(statuses: &[Option<ServerStatus>]) -> bool {
+    statuses.iter().all(Option::is_some)
 }
 
 /// Whether all servers are ready and linked to each other.
-pub(super) fn all_ready(seen: &[Option<ServerStatus>]) -> bool {
-    // There are more links if servers outside the cluster's folder have joined.
+pub(super) fn all_ready(statuses: &[Option<ServerStatus>]) -> bool {
     let is_ready = |status: ServerStatus| {
-        status.state == ServerState::Ready && status.linked + 1 >= seen.len()
+        // A server may have more links than this, if servers outside the list have joined.
+        let peer_count = statuses.len() - 1;
+        status.state == ServerState::Ready && status.link_count >= peer_count
     };
-    seen.iter().all(|server| server.is_some_and(is_ready))
+    statuses.iter().all(|status| status.is_some_and(is_ready))
 }
 
-/// Asks all servers at the same time; `None` for one that does not answer.
+/// Asks all servers at the same time. Returns their statuses in the order of `cluster.servers`,
+/// with `None` for one that does not answer.
 ///
 /// # Errors
 /// [`UpError::Query`] if no server could be queried.
@@ -58,56 +63,64 @@ pub(super) fn query_all(cluster: &Cluster) -> Result<Vec<Option<ServerStatus>>, 
     runtime.block_on(query_concurrently(cluster))
 }
 
+/// The asynchronous part of [`query_all`].
 async fn query_concurrently(cluster: &Cluster) -> Result<Vec<Option<ServerStatus>>, UpError> {
     let endpoint = Endpoint::client().map_err(|error| UpError::Query(error.to_string()))?;
+    // Accept only servers with a certificate from this cluster's authority.
     let trust =
         Trust::pinned(cluster.authority).map_err(|error| UpError::Query(error.to_string()))?;
-    let mut requests = Vec::new();
+
+    let mut tasks = Vec::new();
     for server in &cluster.servers {
         let endpoint = endpoint.clone();
         let trust = trust.clone();
         let addr = server.addr.clone();
-        requests.push(tokio::spawn(async move {
+        tasks.push(tokio::spawn(async move {
             let answer = tokio::time::timeout(ANSWER_LIMIT, query(&endpoint, &trust, &addr)).await;
             answer.ok().flatten()
         }));
     }
 
-    let mut seen = Vec::new();
-    for answer in requests {
-        seen.push(answer.await.ok().flatten());
+    let mut statuses = Vec::new();
+    for task in tasks {
+        statuses.push(task.await.ok().flatten());
     }
-    endpoint.close("");
 
-    // Servers that miss the close will time out.
+    // Close without giving a reason. A server that misses this lets its connection time out.
+    endpoint.close("");
     let _ = endpoint.wait_idle(CLOSE_LIMIT).await;
-    Ok(seen)
+    Ok(statuses)
 }
 
-/// Requests one server's status, and asks again for as long as the server refuses. The caller sets
-/// the timeout.
+/// Requests one server's status, and asks again for as long as the server refuses because it is
+/// busy. Returns `None` if the connection fails. The caller must set a timeout.
 async fn query(endpoint: &Endpoint, trust: &Trust, addr: &str) -> Option<ServerStatus> {
     let (_, connection) = endpoint.dial_name(addr, trust, ANSWER_LIMIT).await.ok()?;
     let (send, receive) = connection.open_bi().await.ok()?;
     let mut writer = FrameWriter::new(send);
     let mut reader = FrameReader::new(receive);
+
+    // This is the only request on the connection, so any ID will do.
     let request = Request::Status(Plain { request: RequestId(1) });
     let mut body = Vec::new();
     request.encode_body(&mut body);
 
     loop {
-        writer.push(request.kind(), |to| to.put_slice(&body)).ok()?;
+        writer.push(request.kind(), |buffer| buffer.put_slice(&body)).ok()?;
         writer.flush().await.ok()?;
-        let wait_ms = loop {
+
+        // Read frames until one is either the status or a refusal.
+        let retry_ms = loop {
             let frame = reader.next().await.ok()??;
             match Item::decode(frame.kind, &frame.body) {
-                // The rooms may come in several parts, but each part has all other fields.
+                // A status with many rooms comes in several frames. Only their lists of rooms
+                // differ, so the first frame is enough.
                 Ok(Item::Status(status)) => return Some(ServerStatus::of(&status)),
                 Ok(Item::Refused(refused)) => break refused.retry_ms,
                 _ => {}
             }
         };
-        tokio::time::sleep(Duration::from_millis(wait_ms.max(RETRY_MIN_MS).into())).await;
+        tokio::time::sleep(Duration::from_millis(retry_ms.max(RETRY_MIN_MS).into())).await;
     }
 }
 
@@ -117,10 +130,10 @@ mod tests {
 
     #[test]
     fn cluster_is_ready_when_all_servers_are_ready_and_linked() {
-        let seen = |state, linked| Some(ServerStatus { state, linked });
-        let ready = seen(ServerState::Ready, 2);
+        let status = |state, link_count| Some(ServerStatus { state, link_count });
+        let ready = status(ServerState::Ready, 2);
         assert!(all_ready(&[ready, ready, ready]));
-        for other in [None, seen(ServerState::Ready, 1), seen(ServerState::CatchingUp, 2)] {
+        for other in [None, status(ServerState::Ready, 1), status(ServerState::CatchingUp, 2)] {
             assert!(!all_ready(&[ready, other, ready]), "{other:?}");
         }
     }
