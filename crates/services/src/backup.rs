@@ -1,14 +1,24 @@
-//! Backups: one file with all of a server's logs and attachments, in an order and format that
-//! are independent of the database.
+//! Takes backups of a server, and defines their format and errors.
+//!
+//! A backup is one file with all of a server's logs and attachments, in a format that is
+//! independent of the database. It is a snapshot: it has everything that was on disk when it began,
+//! except the contents of deleted messages, and nothing later. It omits derived data, such as
+//! timelines, which a restore rebuilds.
+//!
+//! The file starts with the line `chatty backup 4`. Then come *records*, each of which is a length
+//! (a big-endian `u32`) and the postcard encoding of a `Record`. They are in this order:
 //!
 //! ```text
-//! "chatty backup 4\n"
-//! records: u32 length (big-endian), postcard of a Record:
-//!   Head, Setup, Piece of a log, …, File, FilePart and its bytes, …, End with the BLAKE3 of all bytes before it
+//! Head          which server was backed up, and when
+//! Setup         that server's configuration
+//! Piece …       the events of each log, in consecutive pieces
+//! File …        each attachment, with a FilePart before the bytes of each of its parts
+//! End           a BLAKE3 hash of all bytes before it
 //! ```
 //!
-//! A restore rebuilds derived data (timelines, names, digests). A backup is a snapshot: it has
-//! everything that was durable when it began, except deleted messages, and nothing later.
+//! [`backup()`] takes a backup for the operator. A running server produces the bytes itself, and
+//! sends them over its control socket. The database of a stopped server is opened directly. The
+//! child modules verify, restore, find and schedule backups.
 
 mod attachments;
 mod destination;
@@ -65,7 +75,7 @@ const OLDER_MAGIC: [&[u8; 16]; 3] =
     [b"chatty backup 1\n", b"chatty backup 2\n", b"chatty backup 3\n"];
 /// About how many bytes of events one [`Record::Piece`] holds.
 const PIECE_BYTES: usize = 256 * 1024;
-/// How many chunks of a streamed backup may wait for their receiver.
+/// How many chunks of bytes [`read`] may produce before its receiver has taken them.
 const READ_AHEAD: usize = 4;
 
 /// The server that a backup was taken from.
@@ -75,37 +85,30 @@ pub struct Source {
     pub cluster: ClusterId,
     /// The server's name.
     pub slot: ServerName,
-    /// The ID of the server's data.
+    /// The ID of the server's disk. It changes when the server is wiped.
     pub server: ServerId,
 }
 
 /// One record of a backup file.
 #[derive(Serialize, Deserialize)]
 enum Record {
+    /// The first record.
     Head {
         source: Source,
+        /// When the backup began, in Unix milliseconds.
         taken_ms: u64,
+        /// For each server name, the ID and generation of the disk that had the name at that time.
         holders: Vec<(ServerName, ServerId, Generation)>,
     },
     /// Consecutive events of a log from number `base` on, and the log's hash chain at the last one.
-    Piece {
-        log: Log,
-        base: u64,
-        events: Vec<Arc<Event>>,
-        chain: u64,
-    },
-    /// The backup could not be completed.
+    Piece { log: Log, base: u64, events: Vec<Arc<Event>>, chain: u64 },
+    /// Says why the server could not complete the backup.
     Failed(String),
-    /// The hash is over everything before this record's length.
-    End {
-        events: u64,
-        hash: [u8; 32],
-    },
+    /// The last record of a complete backup. It has the total number of events, and the hash of all
+    /// bytes before this record's length.
+    End { events: u64, hash: [u8; 32] },
     /// An attachment, whose parts follow in the order of [`Attachment::parts`].
-    File {
-        message: Identity,
-        attachment: Box<Attachment>,
-    },
+    File { message: Identity, attachment: Box<Attachment> },
     /// The bytes of the attachment's next part follow this record.
     FilePart,
     /// Stands for the attachment's remaining parts, which the server could not read.
@@ -120,7 +123,7 @@ pub enum BackupError {
     /// A file cannot be read or written.
     #[error(transparent)]
     File(#[from] FileError),
-    /// It is a pipe or a device, and a restore reads its backup twice.
+    /// The backup is a pipe or a device. A restore needs a file, because it reads the backup twice.
     #[error("{}: a backup is restored from a regular file; save it to one first", file.display())]
     NotAFile {
         /// The given path.
@@ -163,7 +166,8 @@ pub enum BackupError {
         /// The certificate's cluster.
         certificate: ClusterId,
     },
-    /// The server belongs to another cluster than the folder that would issue its identity.
+    /// `restore --dir` names the folder of another cluster than the server's, so that folder can't
+    /// issue the server's new certificate.
     #[error(
         "{}: this server belongs to cluster {of}, but the folder {} to {cluster}; pass the folder of the \
          server's own cluster with --dir", file.display(), dir.display()
@@ -189,7 +193,8 @@ pub enum BackupError {
         /// The server's name.
         slot: ServerName,
     },
-    /// The server is in a roster, whose members get their data from each other.
+    /// A restore was requested for a member of a roster. Such a server gets its data from the
+    /// other members instead.
     #[error(
         "{name} gets its data from the other servers, so it needs no backup: replace it with `chatty-server join \
          --replace {name}`. If all servers are lost, run `chatty-server recover --new-keys --from \
@@ -199,7 +204,8 @@ pub enum BackupError {
         /// The server's name.
         name: ServerName,
     },
-    /// The server has a fixed list.
+    /// A backup with keys was requested, but the server lacks the key of the cluster's certificate
+    /// authority, because it has a fixed list of servers instead of a roster.
     #[error(
         "this server does not have the authority's key; run `chatty-server adopt` once, or keep a copy of the cluster's folder"
     )]
@@ -212,7 +218,7 @@ pub enum BackupError {
         /// An entry in it.
         what: String,
     },
-    /// The new certificate was written to where the server does not look for it.
+    /// The restore has issued a new certificate, but the server's configuration names another path.
     #[error("the new certificate is in {}; copy it and its key to {}, then restore without --dir", issued.display(), wanted.display())]
     CertificateElsewhere {
         /// The path of the new certificate.
@@ -223,10 +229,10 @@ pub enum BackupError {
     /// The authority could not issue a certificate.
     #[error(transparent)]
     Init(#[from] InitError),
-    /// Configuration, certificate or data folder cannot be used.
+    /// The server's configuration, certificate or data folder cannot be used.
     #[error(transparent)]
     Check(#[from] CheckError),
-    /// The running server refused.
+    /// The running server refused the request, or could not be asked.
     #[error(transparent)]
     Control(#[from] ControlError),
     /// The database failed.
@@ -239,81 +245,95 @@ pub enum BackupError {
     },
 }
 
-/// Produces a backup on a blocking thread and streams its bytes. Dropping the receiver cancels it.
+/// Backs up a running server: produces the backup on a blocking thread, and returns a channel with
+/// its bytes. Dropping the receiver cancels the backup. The arguments are those of [`produce`].
 pub(crate) fn read(
     reader: FjallReader,
-    folder: FileFolder,
+    file_folder: FileFolder,
     source: Source,
     setup: Setup,
-    held: DiskSnapshot,
+    snapshot: DiskSnapshot,
 ) -> mpsc::Receiver<Vec<u8>> {
-    let (to, pieces) = mpsc::channel(READ_AHEAD);
+    let (sender, receiver) = mpsc::channel(READ_AHEAD);
     tokio::task::spawn_blocking(move || {
-        produce(&reader, &folder, source, setup, &held, |bytes| to.blocking_send(bytes).is_ok());
+        let send = |bytes| sender.blocking_send(bytes).is_ok();
+        produce(&reader, &file_folder, source, setup, &snapshot, send);
     });
-    pieces
+    receiver
 }
 
-/// Produces a backup. `take` receives its bytes and returns whether to continue.
+/// Produces a backup from a server's database (`reader`) and its attachments (`file_folder`). It
+/// includes the events up to the log lengths in `snapshot`.
+///
+/// `consume` receives the backup's bytes in chunks, and returns whether it wants more. An error is
+/// not returned, but written into the backup as a [`Record::Failed`].
 fn produce(
     reader: &FjallReader,
-    folder: &FileFolder,
+    file_folder: &FileFolder,
     source: Source,
     setup: Setup,
-    held: &DiskSnapshot,
-    take: impl FnMut(Vec<u8>) -> bool,
+    snapshot: &DiskSnapshot,
+    consume: impl FnMut(Vec<u8>) -> bool,
 ) {
-    let files = reader.files_within(&held.vector).map_err(|error| error.to_string());
+    // An error here is reported only after the first records, with which every backup must start.
+    let messages_with_files =
+        reader.files_within(&snapshot.vector).map_err(|error| error.to_string());
 
-    let mut to = RecordWriter::new(take, MAGIC);
-    let holders = held
+    let mut writer = RecordWriter::new(consume, MAGIC);
+    let holders = snapshot
         .holders
         .iter()
         .map(|holder| (holder.slot.clone(), holder.server, holder.generation))
         .collect();
-    to.put(&Record::Head { source, taken_ms: unix_ms(SystemTime::now()), holders });
+    writer.put(&Record::Head { source, taken_ms: unix_ms(SystemTime::now()), holders });
+
     let setup_record = match serde_json::to_string(&setup) {
         Ok(json) => Record::Setup(json),
         Err(error) => Record::Failed(error.to_string()),
     };
-    to.put(&setup_record);
+    writer.put(&setup_record);
 
-    let written = files.and_then(|files| contents(reader, folder, held, files, &mut to));
+    let written = messages_with_files
+        .and_then(|messages| write_contents(reader, file_folder, snapshot, messages, &mut writer));
     if let Err(cause) = written {
         tracing::error!("backup failed: {cause}");
-        to.put(&Record::Failed(cause));
+        writer.put(&Record::Failed(cause));
     }
 }
 
-/// Writes the logs, the attachments of the messages in `files`, and the last record. It stops early
+/// Writes the logs, the attachments of `messages_with_files`, and the last record. It stops early
 /// without an error if the consumer wants no more.
-fn contents<T: FnMut(Vec<u8>) -> bool>(
+fn write_contents<T: FnMut(Vec<u8>) -> bool>(
     reader: &FjallReader,
-    folder: &FileFolder,
-    held: &DiskSnapshot,
-    files: Vec<Identity>,
-    to: &mut RecordWriter<T>,
+    file_folder: &FileFolder,
+    snapshot: &DiskSnapshot,
+    messages_with_files: Vec<Identity>,
+    writer: &mut RecordWriter<T>,
 ) -> Result<(), String> {
+    // The redactor removes the contents of deleted and expired messages that are still on disk.
     let redactor = reader
-        .with_view(|view| Redactor::new(view, &held.vector))
+        .with_view(|view| Redactor::new(view, &snapshot.vector))
         .map_err(|error| error.to_string())?;
 
     let mut event_count = 0;
-    for (log, upto) in held.vector.iter() {
-        let mut walk = ChainVerifier::START;
-        while walk.next <= upto {
-            let base = walk.next;
-            let query = Query::Events { log, from: base, to: upto, bytes_max: PIECE_BYTES };
+    for (log, log_length) in snapshot.vector.iter() {
+        // The verifier is also the position in the log: it advances with each event that it checks.
+        let mut verifier = ChainVerifier::START;
+        while verifier.next <= log_length {
+            let base = verifier.next;
+            let query = Query::Events { log, from: base, to: log_length, bytes_max: PIECE_BYTES };
             let entries = match reader.read(&query).map_err(|error| error.to_string())? {
                 Rows::Events(entries) if !entries.is_empty() => entries,
                 Rows::Failed(reason) => return Err(reason),
                 _ => return Err(format!("event {base} of log {log} is missing")),
             };
-            if !entries.iter().all(|entry| walk.verify(entry)) {
-                return Err(format!(
-                    "event {} of log {log} does not match its hash chain",
-                    walk.next
-                ));
+
+            for entry in &entries {
+                let is_intact = verifier.verify(entry);
+                if !is_intact {
+                    let seq = verifier.next;
+                    return Err(format!("event {seq} of log {log} does not match its hash chain"));
+                }
             }
 
             let events = reader
@@ -321,33 +341,40 @@ fn contents<T: FnMut(Vec<u8>) -> bool>(
                     entries.into_iter().map(|entry| redactor.redact(view, entry)).collect()
                 })
                 .map_err(|error| error.to_string())?;
-            if !to.put(&Record::Piece { log, base, events, chain: walk.chain }) {
+            let piece = Record::Piece { log, base, events, chain: verifier.chain };
+            let wants_more = writer.put(&piece);
+            if !wants_more {
                 return Ok(());
             }
-            event_count += walk.next - base;
+            event_count += verifier.next - base;
         }
     }
 
-    for message in files {
-        if !attachments::back_up(reader, folder, message, to)? {
+    for message in messages_with_files {
+        let wants_more = attachments::back_up(reader, file_folder, message, writer)?;
+        if !wants_more {
             return Ok(());
         }
     }
-    to.end(event_count);
+
+    writer.end(event_count);
     Ok(())
 }
 
 /// Writes a backup of a server, running or not, to a file or a stream. An existing file is replaced
-/// only by a complete backup.
+/// only by a complete backup. With `with_keys`, the backup includes the cluster's secret keys.
 ///
 /// # Errors
 /// See [`BackupError`].
 pub fn backup(config: &Config, out: &Destination, with_keys: bool) -> Result<Summary, BackupError> {
-    out.spare_files_of(config)?;
+    out.refuse_server_files(config)?;
+
+    // Ask the running server for the backup's bytes.
     match control::backup(config, with_keys) {
-        Ok(mut bytes) => out.save(|to| {
-            let mut to = ReserveGuard::new(config, out, to);
-            io::copy(&mut bytes, &mut to).map(drop)
+        Ok(mut from_server) => out.save(|writer| {
+            // The guard fails the backup before it uses up the server's reserve of disk space.
+            let mut guarded = ReserveGuard::new(config, out, writer);
+            io::copy(&mut from_server, &mut guarded).map(drop)
         }),
         Err(ControlError::NotRunning { .. }) => backup_stopped(config, out, with_keys),
         Err(error) => Err(error.into()),
@@ -361,17 +388,17 @@ fn backup_stopped(
     with_keys: bool,
 ) -> Result<Summary, BackupError> {
     let credentials = credentials::load(config).map_err(CheckError::from)?;
-    let broken = |source| BackupError::Store { data: config.data.clone(), source };
+    let store_error = |source| BackupError::Store { data: config.data.clone(), source };
 
-    // Check first, because opening would create the folder, and a restore would then find it not
-    // empty.
-    store::check_readable(&data_dir::database(&config.data)).map_err(broken)?;
+    // Check that there is a database before opening it. Opening would create a missing one, and a
+    // later restore would refuse the folder because it is not empty.
+    store::check_readable(&data_dir::database(&config.data)).map_err(store_error)?;
 
     let data = DataDir::open(&config.data, &credentials.identity).map_err(CheckError::from)?;
     let opened = as_owner_of(&config.data, || store::open_to_read(&data.database()));
-    let mut store = opened.map_err(broken)?;
-    let loaded = store.load().map_err(broken)?;
-    let held = DiskSnapshot {
+    let mut store = opened.map_err(store_error)?;
+    let loaded = store.load().map_err(store_error)?;
+    let snapshot = DiskSnapshot {
         vector: Arc::new(loaded.logs.iter().map(|log| (log.log, log.upto)).collect()),
         holders: loaded.slots,
     };
@@ -383,12 +410,14 @@ fn backup_stopped(
         server: credentials.identity.server,
     };
 
-    out.save(|to| {
-        let mut to = ReserveGuard::new(config, out, to);
+    out.save(|writer| {
+        let mut guarded = ReserveGuard::new(config, out, writer);
+        let file_folder = FileFolder::in_data_folder(&config.data);
+
+        // The callback can only say whether to go on, so it leaves its error here.
         let mut written = Ok(());
-        let folder = FileFolder::in_data_folder(&config.data);
-        produce(&store.reader(), &folder, source, setup, &held, |bytes| {
-            written = to.write_all(&bytes);
+        produce(&store.reader(), &file_folder, source, setup, &snapshot, |bytes| {
+            written = guarded.write_all(&bytes);
             written.is_ok()
         });
         written

@@ -1,4 +1,11 @@
-//! Where a backup is written: a file, which is replaced atomically, or a stream.
+//! Writes a backup to the place that `chatty-server backup --out` names, and verifies it.
+//!
+//! - A regular file is replaced atomically. The backup is written to `NAME.part`, read back to
+//!   verify it, and then renamed to `NAME`.
+//! - A *stream*, such as standard output or a named pipe, can't be read back. Its bytes are
+//!   verified while they are written.
+//!
+//! [`Destination::open`] finds out which of these a path is, and refuses anything else.
 
 use std::fs::{self, File, Metadata, OpenOptions};
 use std::io::{self, BufReader, BufWriter, ErrorKind, IsTerminal as _, Write};
@@ -13,7 +20,7 @@ use super::folder::read_head;
 use super::format::{Summary, verify, verify_from};
 use crate::config::Config;
 
-/// What `backup --out` names.
+/// The file or stream that a backup is written to.
 #[derive(Debug)]
 pub struct Destination {
     /// The name to use in messages. For a regular file, this is its path with links resolved.
@@ -23,14 +30,16 @@ pub struct Destination {
 
 #[derive(Debug)]
 enum Kind {
+    /// A regular file, which need not exist yet.
     RegularFile,
+    /// Standard output. It is treated as a stream, even if it is redirected to a file.
     StandardOutput(File),
     /// A named pipe or a character device.
     Stream(File),
 }
 
 impl Destination {
-    /// Finds out what is at `out`. `-` is standard output.
+    /// Finds out what is at `out`, and opens it if it is a stream. `-` stands for standard output.
     ///
     /// # Errors
     /// A backup can't be written there. Nothing was changed.
@@ -40,47 +49,58 @@ impl Destination {
         Self::classify(name, is_dash).map_err(FileError::new(name, "writing"))
     }
 
+    /// Does the work of [`Self::open`]. If `is_dash` is set, `name` is only for messages.
     fn classify(name: &Path, is_dash: bool) -> io::Result<Self> {
         let refuse = |reason: &str| Err(io::Error::new(ErrorKind::InvalidInput, reason));
+        let file_id = |metadata: &Metadata| (metadata.dev(), metadata.ino());
+
         let stdout = File::from(io::stdout().as_fd().try_clone_to_owned()?);
-        let inode = |found: &Metadata| (found.dev(), found.ino());
-        let found = if is_dash { stdout.metadata() } else { fs::metadata(name) };
-        let kind = match found {
-            Ok(found) if found.is_dir() => return refuse("it is a folder; name a file in it"),
-            Ok(found) if found.file_type().is_block_device() => {
+        let metadata = if is_dash { stdout.metadata() } else { fs::metadata(name) };
+        let kind = match metadata {
+            Ok(metadata) if metadata.is_dir() => {
+                return refuse("it is a folder; name a file in it");
+            }
+            Ok(metadata) if metadata.file_type().is_block_device() => {
                 return refuse("it is a block device; mount it and name a file on it");
             }
             // Standard output may also be given by another name, such as /dev/stdout.
-            Ok(found) if inode(&found) == inode(&stdout.metadata()?) => {
+            Ok(metadata) if file_id(&metadata) == file_id(&stdout.metadata()?) => {
                 Kind::StandardOutput(stdout)
             }
-            Ok(found) if !found.is_file() => {
+            Ok(metadata) if !metadata.is_file() => {
+                // This only checks that no other user's symbolic link redirects the backup.
                 files::follow_links(name)?;
                 Kind::Stream(File::options().write(true).open(name)?)
             }
+            // The path is a regular file, or there is nothing at it yet.
             _ => return Ok(Self { path: files::follow_links(name)?, kind: Kind::RegularFile }),
         };
 
-        if matches!(&kind, Kind::StandardOutput(to) | Kind::Stream(to) if to.is_terminal()) {
+        if let Kind::StandardOutput(stream) | Kind::Stream(stream) = &kind
+            && stream.is_terminal()
+        {
             return refuse("it is a terminal; redirect the backup to a file or a pipe");
         }
         Ok(Self { path: name.to_owned(), kind })
     }
 
-    /// What to call it in messages.
+    /// What to call the destination in messages.
     pub fn name(&self) -> &Path {
         &self.path
     }
 
-    /// Whether the backup goes to standard output, where nothing else may be printed then.
+    /// Whether the backup goes to standard output. If so, nothing else may be printed there.
     pub fn is_standard_output(&self) -> bool {
         matches!(self.kind, Kind::StandardOutput(_))
     }
 
     /// Fails if the backup would replace a file that the server needs.
-    pub(super) fn spare_files_of(&self, config: &Config) -> Result<(), FileError> {
+    pub(super) fn refuse_server_files(&self, config: &Config) -> Result<(), FileError> {
+        // A path that can't be resolved doesn't exist yet, so nothing would be replaced.
         let Ok(out) = self.path.canonicalize() else { return Ok(()) };
-        let needed = [
+
+        // The last of these is a folder, and everything in it counts.
+        let server_paths = [
             &config.file,
             &config.certificate,
             &config.key,
@@ -88,26 +108,30 @@ impl Destination {
             &config.token_key,
             &config.data,
         ];
-        let is_needed =
-            needed.iter().any(|path| path.canonicalize().is_ok_and(|path| out.starts_with(path)));
+        let belongs_to_server = server_paths
+            .iter()
+            .any(|path| path.canonicalize().is_ok_and(|path| out.starts_with(path)));
 
-        // Earlier backups may be in the data folder.
-        if is_needed && read_head(out).is_none() {
+        // An earlier backup in the data folder may be replaced. `read_head` recognizes backups.
+        if belongs_to_server && read_head(out).is_none() {
             let reason = "it is one of the server's own files; name another";
-            return Err(FileError::new(&self.path, "replacing")(io::Error::other(reason)));
+            let to_file_error = FileError::new(&self.path, "replacing");
+            return Err(to_file_error(io::Error::other(reason)));
         }
         Ok(())
     }
 
-    /// The file system on which the backup takes up space, if any.
+    /// The device number of the file system on which the backup takes up space. `None` for a pipe
+    /// or a device, and if it can't be determined.
     pub(super) fn volume(&self) -> Option<u64> {
-        let found = match &self.kind {
+        let metadata = match &self.kind {
+            // The file may not exist yet, so look at its folder.
             Kind::RegularFile => fs::metadata(self.path.with_file_name(".")).ok(),
-            Kind::StandardOutput(to) | Kind::Stream(to) => {
-                to.metadata().ok().filter(Metadata::is_file)
+            Kind::StandardOutput(stream) | Kind::Stream(stream) => {
+                stream.metadata().ok().filter(Metadata::is_file)
             }
         };
-        found.map(|found| found.dev())
+        metadata.map(|metadata| metadata.dev())
     }
 
     /// Stores the backup that `write` produces, and verifies it.
@@ -116,73 +140,84 @@ impl Destination {
         write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> Result<Summary, BackupError> {
         match &self.kind {
-            Kind::RegularFile => replace(&self.path, write),
-            Kind::StandardOutput(to) | Kind::Stream(to) => stream(&self.path, to, write),
+            Kind::RegularFile => save_to_file(&self.path, write),
+            Kind::StandardOutput(stream) | Kind::Stream(stream) => {
+                save_to_stream(&self.path, stream, write)
+            }
         }
     }
 }
 
-/// Writes a file beside `out`, verifies it, and renames it to `out`.
-fn replace(
+/// Saves a backup as the regular file `out`. After a failure, no partial file is left.
+fn save_to_file(
     out: &Path,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> Result<Summary, BackupError> {
     let mut name = out.file_name().unwrap_or_default().to_owned();
     name.push(".part");
-    let part = out.with_file_name(name);
+    let partial = out.with_file_name(name);
 
-    let created = write_and_rename(&part, out, write);
-    if created.is_err() {
+    let saved = write_and_rename(&partial, out, write);
+    if saved.is_err() {
         // An incomplete backup is useless.
-        let _ = fs::remove_file(&part);
+        let _ = fs::remove_file(&partial);
     }
-    created
+    saved
 }
 
+/// Writes the backup to `partial`, verifies it there, and renames it to `out`.
 fn write_and_rename(
-    part: &Path,
+    partial: &Path,
     out: &Path,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> Result<Summary, BackupError> {
-    write_part(part, write).map_err(FileError::new(part, "writing"))?;
-    let summary = verify(part)?;
+    write_partial(partial, write).map_err(FileError::new(partial, "writing"))?;
+    let summary = verify(partial)?;
 
-    let renamed = fs::rename(part, out).and_then(|()| files::sync_parent(out));
+    let renamed = fs::rename(partial, out).and_then(|()| files::sync_parent(out));
     renamed.map_err(FileError::new(out, "renaming"))?;
     Ok(summary)
 }
 
-fn write_part(part: &Path, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
+/// Writes the backup to a new file, and syncs that to disk.
+fn write_partial(
+    partial: &Path,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<()> {
     // Create a new, private file, because a backup holds everybody's messages. A leftover file
     // could have another mode or be a link.
-    files::remove(part)?;
-    let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(part)?;
+    files::remove(partial)?;
+    let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(partial)?;
     let mut file = BufWriter::new(file);
     write(&mut file)?;
     file.into_inner()?.sync_all()
 }
 
-/// Writes to a stream. A stream can't be read back, so a second thread verifies a copy of the bytes
-/// as they pass.
-fn stream(
+/// Writes a backup to a stream. A stream can't be read back, so a second thread verifies a copy of
+/// the bytes, which it gets through a pipe. `name` is what errors call the stream.
+fn save_to_stream(
     name: &Path,
-    to: &File,
+    stream: &File,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> Result<Summary, BackupError> {
-    let failed = |error| FileError::new(name, "writing")(error);
-    let (mut copy, to_verifier) = io::pipe().map_err(failed)?;
+    let write_error = |error| FileError::new(name, "writing")(error);
+    let (mut pipe_reader, pipe_writer) = io::pipe().map_err(write_error)?;
     std::thread::scope(|scope| {
-        let verifying = scope.spawn(move || {
-            let verified = verify_from(name, BufReader::new(&mut copy));
+        let verifier = scope.spawn(move || {
+            let verified = verify_from(name, BufReader::new(&mut pipe_reader));
             // Read on after an error, so that the writer neither blocks nor reports a broken pipe.
-            let _ = io::copy(&mut copy, &mut io::sink());
+            let _ = io::copy(&mut pipe_reader, &mut io::sink());
             verified
         });
-        write(&mut Tee(to, to_verifier)).map_err(failed)?;
-        if to.metadata().is_ok_and(|found| found.is_file()) {
-            to.sync_all().map_err(failed)?;
+
+        // The end of this statement closes the pipe, which lets the verifier finish.
+        write(&mut Tee(stream, pipe_writer)).map_err(write_error)?;
+
+        // Standard output may be redirected to a file.
+        if stream.metadata().is_ok_and(|metadata| metadata.is_file()) {
+            stream.sync_all().map_err(write_error)?;
         }
-        verifying.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        verifier.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })
 }
 

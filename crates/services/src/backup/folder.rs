@@ -1,4 +1,12 @@
-//! Finds the backups in a folder, by their contents.
+//! Finds the backups in a folder, and works out which of them are worth restoring.
+//!
+//! A backup is recognized by its first records, whatever its file is called.
+//!
+//! The newest backup is not always the right one, because a chat's past can fork. A *recovery*,
+//! which is a restore or a replacement of the keys, starts a new *history*. Each backup has a
+//! [`Lineage`], which lists the recoveries that its data has been through. For example, if Monday's
+//! backup is restored for practice while the real cluster goes on, then Tuesday's backups of the
+//! two clusters belong to different histories. [`histories`] groups the backups that way.
 
 use std::fs::{self, File};
 use std::io::Read as _;
@@ -10,94 +18,113 @@ use super::setup::{Coverage, Setup};
 use super::{MAGIC, OLDER_MAGIC, Record, Source};
 use crate::lineage::Lineage;
 
-/// The longest of a backup's first records.
-const HEAD_BYTES_MAX: u32 = 16 << 20;
+/// The most bytes that are read for each of a backup's first records.
+const HEAD_BYTES_MAX: u32 = 16 * 1024 * 1024;
 
 /// A backup, according to its first records. The rest is not verified.
 pub struct FoundBackup {
     pub file: PathBuf,
+    /// The server that was backed up.
     pub source: Source,
+    /// When the backup began, in Unix milliseconds.
     pub taken_ms: u64,
-    /// The site of its server, unless that is the main one or votes.
+    /// The site (the location) of that server. `None` if it is the main site, or if the server is
+    /// a voter.
     pub site: Option<ServerName>,
+    /// The recoveries that the data has been through.
     pub lineage: Lineage,
+    /// How many events the server had, and whether it was cut off. `None` if the server was
+    /// stopped, or older than 0.5.0.
     pub coverage: Option<Coverage>,
 }
 
-/// The backups in a folder, newest first.
+/// The backups in a folder, newest first. Anything that can't be read is ignored.
 pub fn backups_in(folder: &Path) -> Vec<FoundBackup> {
-    let files = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
-    let complete = files.filter(|path| {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    // A backup has the extension `part` until it is complete.
+    let complete_files = entries.map(|entry| entry.path()).filter(|path| {
         path.is_file() && path.extension().is_none_or(|extension| extension != "part")
     });
-    let mut found: Vec<_> = complete.filter_map(read_head).collect();
-    found.sort_by_key(|backup| std::cmp::Reverse(backup.taken_ms));
-    found
+
+    let mut backups: Vec<_> = complete_files.filter_map(read_head).collect();
+    backups.sort_by_key(|backup| std::cmp::Reverse(backup.taken_ms));
+    backups
 }
 
-/// Groups backups by history, each with its best backup first. They must be given newest first.
+/// Groups `backups`, which must be sorted newest first, by their history. No group is empty, and
+/// each starts with its best backup: the newest one that is not known to be stale.
 ///
-/// A history is left out if a recovery has continued it from its last backup. So several histories mean that they diverge.
+/// A history is left out if a recovery has continued it, and it has not gone on separately. So more
+/// than one group means that the histories have diverged.
 pub fn histories(backups: &[FoundBackup]) -> Vec<Vec<&FoundBackup>> {
     let mut histories: Vec<Vec<&FoundBackup>> = Vec::new();
     for backup in backups {
-        match histories
-            .iter_mut()
-            .find(|history| history[0].lineage.history() == backup.lineage.history())
-        {
+        // A history is identified by the recovery that began it, or `None` for the original one.
+        let began_with = backup.lineage.history();
+        match histories.iter_mut().find(|history| history[0].lineage.history() == began_with) {
             Some(history) => history.push(backup),
             None => histories.push(vec![backup]),
         }
     }
 
     for history in &mut histories {
-        // A server that is cut off goes on saving new backups of old data.
-        let linked = history
-            .iter()
-            .filter_map(|backup| backup.coverage)
-            .filter(|coverage| !coverage.is_cut_off);
-        let events = linked.map(|coverage| coverage.events).next().unwrap_or(0);
-        history.sort_by_key(|backup| {
-            backup.coverage.is_some_and(|coverage| coverage.is_cut_off && coverage.events < events)
-        });
+        move_stale_backups_last(history);
     }
-    histories.retain(|history| !backups.iter().any(|other| supersedes(other, history[0])));
+
+    histories.retain(|history| {
+        let best = history[0];
+        !backups.iter().any(|other| supersedes(other, best))
+    });
     histories
 }
 
-/// Whether one backup shows that the history with this last backup has ended.
-fn supersedes(later: &FoundBackup, last: &FoundBackup) -> bool {
-    later.lineage.since(&last.lineage).first().is_some_and(|recovery| {
-        // After a theft, the other servers go on with the old keys until they join.
+/// Moves the stale backups of a history to its end, and otherwise keeps the order, newest first.
+///
+/// A server that is cut off goes on saving new backups of old data. Such a backup is *stale* if it
+/// has fewer events than the newest backup of a server that was not cut off.
+fn move_stale_backups_last(history: &mut [&FoundBackup]) {
+    let newest_with_majority =
+        history.iter().filter_map(|backup| backup.coverage).find(|coverage| !coverage.is_cut_off);
+    let expected_events = newest_with_majority.map_or(0, |coverage| coverage.events);
 
-        recovery.from_ms >= last.taken_ms
-            || (recovery.is_after_theft() && later.taken_ms > last.taken_ms)
-    })
+    let is_stale = |coverage: Coverage| coverage.is_cut_off && coverage.events < expected_events;
+    // The sort is stable, and `false` comes before `true`.
+    history.sort_by_key(|backup| backup.coverage.is_some_and(is_stale));
 }
 
+/// Whether the backup `other` shows that a recovery has replaced the history whose best backup is
+/// `best`.
+fn supersedes(other: &FoundBackup, best: &FoundBackup) -> bool {
+    // Find the recovery by which the history of `other` has branched off from that of `best`.
+    let Some(recovery) = other.lineage.since(&best.lineage).first() else { return false };
+
+    // The recovery started from data at least as new as `best`, so it has lost nothing.
+    let continues_best = recovery.from_ms >= best.taken_ms;
+
+    // After a server is stolen, one of the others gets new keys. The rest go on with the old keys
+    // until they join it, and the backups that they save meanwhile are not a history of their own.
+    let is_newer_after_theft = recovery.is_after_theft() && other.taken_ms > best.taken_ms;
+
+    continues_best || is_newer_after_theft
+}
+
+/// Reads a backup's first records. Returns `None` if the file is not a backup or can't be read.
 pub(super) fn read_head(file: PathBuf) -> Option<FoundBackup> {
     let mut opened = File::open(&file).ok()?;
     let mut magic = [0; MAGIC.len()];
-    opened
-        .read_exact(&mut magic)
-        .ok()
-        .filter(|()| magic == *MAGIC || OLDER_MAGIC.contains(&&magic))?;
+    opened.read_exact(&mut magic).ok()?;
+    let is_backup = magic == *MAGIC || OLDER_MAGIC.contains(&&magic);
+    if !is_backup {
+        return None;
+    }
 
-    let mut next = || {
-        let mut length = [0; 4];
-        let mut bytes = Vec::new();
-        opened.read_exact(&mut length).ok()?;
-        let length = u32::from_be_bytes(length).min(HEAD_BYTES_MAX);
-        (&mut opened).take(length.into()).read_to_end(&mut bytes).ok()?;
-        postcard::from_bytes::<Record>(&bytes).ok()
-    };
+    let Record::Head { source, taken_ms, .. } = read_record(&mut opened)? else { return None };
 
-    let Record::Head { source, taken_ms, .. } = next()? else { return None };
-    let setup = match next() {
-        Some(Record::Setup(text)) => serde_json::from_str::<Setup>(&text).ok(),
-        _ => None,
+    // Backups before format 4 have no setup.
+    let setup = match read_record(&mut opened) {
+        Some(Record::Setup(json)) => serde_json::from_str::<Setup>(&json).unwrap_or_default(),
+        _ => Setup::default(),
     };
-    let setup = setup.unwrap_or_default();
     let site = setup.site_of(source.server);
     Some(FoundBackup {
         file,
@@ -109,6 +136,17 @@ pub(super) fn read_head(file: PathBuf) -> Option<FoundBackup> {
     })
 }
 
+/// Reads the next record, which is a four-byte length followed by that many bytes.
+fn read_record(file: &mut File) -> Option<Record> {
+    let mut length_bytes = [0; 4];
+    file.read_exact(&mut length_bytes).ok()?;
+    let length = u32::from_be_bytes(length_bytes).min(HEAD_BYTES_MAX);
+
+    let mut bytes = Vec::new();
+    file.take(length.into()).read_to_end(&mut bytes).ok()?;
+    postcard::from_bytes(&bytes).ok()
+}
+
 #[cfg(test)]
 mod tests {
     use chatty_core::id::{ClusterId, ServerId};
@@ -116,6 +154,8 @@ mod tests {
     use super::*;
     use crate::lineage::Recovery;
 
+    /// A backup whose data has been through one restore for each time in `restored_from`. Each
+    /// restore started from data of that time.
     fn backup(taken_ms: u64, restored_from: &[u64]) -> FoundBackup {
         let mut lineage = Lineage::default();
         for &from_ms in restored_from {
@@ -129,16 +169,18 @@ mod tests {
         FoundBackup { file: PathBuf::new(), source, taken_ms, site: None, lineage, coverage: None }
     }
 
+    /// The time of the best backup of each history.
     fn best(backups: &[FoundBackup]) -> Vec<u64> {
         histories(backups).iter().map(|history| history[0].taken_ms).collect()
     }
 
     #[test]
     fn server_that_joins_late_after_a_theft_leaves_no_second_history() {
-        for (from_ms, expected) in [(10, 1), (5, 2)] {
-            let mut new = backup(30, &[]);
-            new.lineage.add(Recovery { id: 1, at_ms: 10, from_ms, has_new_keys: true });
-            assert_eq!(histories(&[new, backup(20, &[])]).len(), expected);
+        // New keys at time 10 mean a theft if the data is from that moment, and else a restore.
+        for (from_ms, history_count) in [(10, 1), (5, 2)] {
+            let mut with_new_keys = backup(30, &[]);
+            with_new_keys.lineage.add(Recovery { id: 1, at_ms: 10, from_ms, has_new_keys: true });
+            assert_eq!(histories(&[with_new_keys, backup(20, &[])]).len(), history_count);
         }
     }
 
@@ -151,11 +193,11 @@ mod tests {
 
     #[test]
     fn backup_of_a_cut_off_server_wins_only_with_more_events() {
-        let with = |taken_ms, events, is_cut_off| FoundBackup {
+        let backup_with = |taken_ms, events, is_cut_off| FoundBackup {
             coverage: Some(Coverage { events, is_cut_off, unavailable_files: 0, links: 0 }),
             ..backup(taken_ms, &[])
         };
-        assert_eq!(best(&[with(2, 10, true), with(1, 20, false)]), [1]);
-        assert_eq!(best(&[with(2, 30, true), with(1, 20, false)]), [2]);
+        assert_eq!(best(&[backup_with(2, 10, true), backup_with(1, 20, false)]), [1]);
+        assert_eq!(best(&[backup_with(2, 30, true), backup_with(1, 20, false)]), [2]);
     }
 }
