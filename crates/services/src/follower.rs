@@ -1,9 +1,10 @@
-//! Reads durable events from a saved position, for work that runs outside the event loop.
+//! Reads the events on this server's disk from a saved position, for work that runs outside the
+//! event loop, such as indexing messages for search.
 //!
-//! A follower has no queue: it reads the logs from the database at its own pace, so it can fall
+//! A [`Follower`] has no queue: it reads the logs from the database at its own pace, so it can fall
 //! behind by any amount without slowing the server. Each log is read in order, but logs are not
-//! ordered relative to each other. Its owner saves the [`Cursor`] together with the results of its
-//! work, and resumes from there after a restart.
+//! ordered relative to each other. The code that uses a follower saves its [`Cursor`] together with
+//! the results of the work, and resumes from that cursor after a restart.
 
 use std::collections::BTreeMap;
 
@@ -13,19 +14,21 @@ use chatty_core::vector::Vector;
 use chatty_runtime::store::FjallReader;
 use serde::{Deserialize, Serialize};
 
-/// How many bytes of events are read at once.
-const STEP_BYTES: usize = 64 * 1024;
+/// Roughly how many bytes of events one call of [`Follower::read`] returns at most.
+const READ_BYTES: usize = 64 * 1024;
 
-/// A position in every log.
+/// How far a follower has read each log.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct Cursor {
-    /// The number and the hash chain of each log's last event that was read.
+    /// For each log, the `(sequence number, chain)` of the last event that was read. The chain is a
+    /// hash of the log up to that event.
     logs: BTreeMap<Log, (u64, u64)>,
 }
 
 impl Cursor {
     /// The position after everything that is in a database.
     pub(crate) fn end_of(store: &FjallReader) -> Result<Self, StoreError> {
+        // A log's head describes its last event, whose sequence number is `upto`.
         let heads = store.heads()?.into_values();
         Ok(Self { logs: heads.map(|head| (head.log, (head.upto, head.chain))).collect() })
     }
@@ -35,12 +38,15 @@ impl Cursor {
         self.logs.iter().map(|(log, (upto, _))| (*log, *upto)).collect()
     }
 
-    /// Whether a database has exactly the events that precede this position. After a restore, a
+    /// Whether a database still has all the events that were read, unchanged. After a restore, a
     /// repair or a rollback, it may have fewer or different ones.
     pub(crate) fn is_valid_in(&self, store: &FjallReader) -> Result<bool, StoreError> {
         store.with_view(|snapshot| {
             for (log, (upto, chain)) in &self.logs {
-                let last_read = snapshot.events(*log, *upto, *upto, 1)?;
+                // Equal chains mean equal events, so only the last event needs to be compared. A
+                // read returns one event even if that exceeds the limit in bytes.
+                let bytes_max = 1;
+                let last_read = snapshot.events(*log, *upto, *upto, bytes_max)?;
                 if last_read.first().is_none_or(|event| event.chain != *chain) {
                     return Ok(false);
                 }
@@ -66,17 +72,19 @@ impl Follower {
         &self.cursor
     }
 
-    /// The next few events among those that `target` covers, or none if all have been read. It
-    /// blocks on the disk.
+    /// Returns the next few events of one log, and advances the cursor past them. `target` says how
+    /// far to read each log, and the result is empty once the cursor has reached it. This blocks on
+    /// the disk.
     pub(crate) fn read(&mut self, target: &Vector) -> Result<Vec<Entry>, StoreError> {
-        let next = |log: &Log| self.cursor.logs.get(log).map_or(1, |(upto, _)| upto + 1);
-        let Some((log, upto)) = target.iter().find(|(log, upto)| next(log) <= *upto) else {
+        let next_seq = |log: &Log| self.cursor.logs.get(log).map_or(1, |(upto, _)| upto + 1);
+        let unfinished_log = target.iter().find(|(log, upto)| next_seq(log) <= *upto);
+        let Some((log, upto)) = unfinished_log else {
             return Ok(Vec::new());
         };
 
-        let from = next(&log);
+        let from = next_seq(&log);
         let entries =
-            self.store.with_view(|snapshot| snapshot.events(log, from, upto, STEP_BYTES))?;
+            self.store.with_view(|snapshot| snapshot.events(log, from, upto, READ_BYTES))?;
         let missing = || StoreError::Corrupt(format!("event {from} of log {log} is missing"));
         let last = entries.last().ok_or_else(missing)?;
         self.cursor.logs.insert(log, (last.event.seq, last.chain));

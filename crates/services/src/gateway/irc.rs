@@ -1,4 +1,8 @@
-//! The IRC gateway's I/O. `chatty_irc` translates the protocol.
+//! The IRC gateway, which accepts connections from IRC clients and serves each in its own task.
+//!
+//! This module only does the I/O. The *translator*, in the crate `chatty_irc`, converts between IRC
+//! and a client session. A connection comes either from one of the gateway's own TCP listeners, or
+//! as a WebSocket from the web gateway.
 //!
 //! - `listener`: accepting TCP connections, with or without TLS
 //! - `transport`: reading and writing lines, on a byte stream or a WebSocket
@@ -32,11 +36,17 @@ const REFUSALS_MAX: usize = 256;
 #[derive(Clone)]
 pub(crate) struct IrcGateway(Arc<Inner>);
 
+/// The state that all clones of an [`IrcGateway`] share.
 struct Inner {
     config: Irc,
+    /// Admits clients and opens their sessions.
     sessions: Sessions,
+    /// Returns the web app's current address, if there is one. Links to files start with it.
     web_address: Box<dyn Fn() -> Option<String> + Send + Sync>,
+    /// Has [`REFUSALS_MAX`] permits. A listener holds one while it tells a client that the server
+    /// has no capacity left.
     refusals: Semaphore,
+    /// The metric that counts the open connections.
     connections: Gauge,
 }
 
@@ -45,7 +55,7 @@ struct Inner {
 pub(super) struct Peer {
     /// The client's address, or that of a proxy that did not identify its client.
     pub(super) address: IpAddr,
-    /// Whether it is the latter.
+    /// Whether `address` is a proxy's, so that the client's own address is unknown.
     pub(super) is_proxy: bool,
     pub(super) uses_tls: bool,
     /// The SHA-256 fingerprint of the client's TLS certificate. The client has proved that it has
@@ -54,7 +64,8 @@ pub(super) struct Peer {
 }
 
 impl IrcGateway {
-    /// `connections` counts the open connections. Links to files start with `web_address`.
+    /// Creates the gateway, which does not listen yet. `connections` is the metric that counts the
+    /// open connections. `web_address` returns the web app's current address, for links to files.
     pub(crate) fn new(
         config: &Irc,
         sessions: Sessions,
@@ -70,15 +81,17 @@ impl IrcGateway {
         }))
     }
 
-    /// Starts the TCP listeners.
+    /// Starts a TCP listener on each configured address. If an address can't be bound, its listener
+    /// reports that in `failures` and keeps trying.
     pub(super) fn start_listening(
         &self,
         certificates: &Certificates,
         failures: &crate::bind_failures::BindFailures,
         tasks: &mut JoinSet<()>,
     ) {
-        for address in &self.0.config.listen {
-            let bound = super::web::bind(*address, &self.0.config.listen);
+        let all_addresses = &self.0.config.listen;
+        for address in all_addresses {
+            let bound = super::web::bind(*address, all_addresses);
             tasks.spawn(listener::run(
                 self.clone(),
                 certificates.clone(),
@@ -89,7 +102,8 @@ impl IrcGateway {
         }
     }
 
-    /// Serves a connection that the web app's listener has accepted.
+    /// Starts serving a WebSocket that the web gateway has accepted, or refuses it if a limit on
+    /// the number of clients is reached.
     pub(super) async fn serve_websocket(&self, transport: Transport, peer: Peer) {
         match self.0.sessions.acquire(peer.address) {
             Ok(permit) => self.spawn(transport, peer, permit),
@@ -97,7 +111,9 @@ impl IrcGateway {
         }
     }
 
-    /// Serves a client in a new task, which is smaller than the one that ran the handshakes.
+    /// Serves a client in a new task, which holds `permit` until the connection ends.
+    ///
+    /// The task that ran the handshakes is not reused, because it takes more memory.
     fn spawn(&self, transport: Transport, peer: Peer, permit: SessionPermit) {
         let gateway = self.0.clone();
         tokio::spawn(async move {
@@ -122,6 +138,8 @@ impl IrcGateway {
                 web_address: (gateway.web_address)(),
             });
             chatty_irc::serve(&mut host, settings).await;
+
+            // The box keeps this future's state out of the task until it is needed.
             Box::pin(host.close()).await;
             gateway.connections.dec();
             drop(permit);

@@ -1,11 +1,16 @@
-//! The I/O of one IRC connection: its transport, and its session with the replica.
+//! The I/O of one IRC connection: its transport to the client, and its session with the replica,
+//! which is the server's state machine.
 //!
 //! The translator in `chatty_irc` converts between IRC lines and the replica's requests and items
-//! (responses and updates). It does its I/O through the [`Host`] trait, which this module
-//! implements.
+//! (responses and updates). It does its I/O through the [`Host`] trait, which [`IrcHost`]
+//! implements. The translator calls [`Host::next`] in a loop to get each [`Input`]: bytes from the
+//! client, a batch of items ([`Deliveries`]) from the session's queue, a timeout or the end.
 //!
 //! The lines for all items that were queued together go out in one write. Only then is the replica
-//! told that they were sent, so its limits for slow clients apply.
+//! told that the items were sent, so its limits for slow clients apply.
+//!
+//! A server has many idle connections, so these are kept small. They have no buffers, and large
+//! futures that are seldom needed are boxed.
 
 use std::collections::VecDeque;
 use std::future::{pending, poll_fn};
@@ -27,36 +32,44 @@ use super::{Peer, Transport};
 
 /// Output is written once it has this many bytes, even if more items are waiting.
 const WRITE_BYTES: usize = 64 << 10;
-/// A client that does not take one write in this time is disconnected.
+/// A client is disconnected if one write to it takes longer than this.
 const WRITE_LIMIT: Duration = Duration::from_secs(90);
-/// The time for checking a password.
+/// How long the replica may take to answer a login.
 const LOGIN_LIMIT: Duration = Duration::from_secs(60);
-/// Stands in for a deadline that is further away.
+/// How long to wait if a deadline is too far away for an [`Instant`] to represent.
 const DEADLINE_MAX: Duration = Duration::from_hours(24);
 
-/// One connection. While it is idle, it has no buffers.
+/// The state of one IRC connection.
 pub(super) struct IrcHost<'a> {
     transport: Transport,
     peer: Peer,
     sessions: &'a Sessions,
+    /// How the client has connected. The replica gets this with each session that is opened.
     source: ClientSource,
+    /// The current session. The translator opens and closes sessions as it needs them.
     session: Option<Session<Deliveries>>,
-    /// A closed session whose end has not been reported to the replica.
-    closed: Option<Session<Deliveries>>,
-    /// Items that were taken from the send queue, and that the translator has not seen.
+    /// A session that is no longer used, but whose end has not been reported to the replica.
+    /// [`Host::close_session`] is not async, so it has to leave the report for later.
+    closed_session: Option<Session<Deliveries>>,
+    /// Items that were taken from the session's queue, and that the translator has not seen.
     deliveries: VecDeque<Deliveries>,
-    /// The queue cost of the items that the translator has seen since the last write.
-    cost: usize,
-    /// The result of a read, which the translator gets after `deliveries`.
-    unread: Option<Input>,
+    /// The cost, roughly the size, of the items that the translator has seen since the last write.
+    /// The replica counts it as unsent output until [`Self::flush`] reports it.
+    unreported_cost: usize,
+    /// The result of the last read from the client. The translator gets it after `deliveries`.
+    pending_read: Option<Input>,
     /// The lines for the next write.
     unwritten: Vec<u8>,
     /// Whether a write was abandoned, so that nothing more can be written.
     is_stalled: bool,
+    /// When the connection began. The translator's deadlines count from here.
     began: Instant,
+    /// Fires at the translator's deadline. It is reset only when that deadline changes.
     timer: Pin<Box<Sleep>>,
-    /// Random bits are the keyed hash of a counter, which saves a system call for each message.
+    /// The secret key with which [`Host::random`] hashes `random_calls`. That saves a system call
+    /// for each message.
     random_key: [u8; 32],
+    /// How often [`Host::random`] has been called.
     random_calls: u64,
 }
 
@@ -76,10 +89,10 @@ impl<'a> IrcHost<'a> {
             sessions,
             source,
             session: None,
-            closed: None,
+            closed_session: None,
             deliveries: VecDeque::new(),
-            cost: 0,
-            unread: None,
+            unreported_cost: 0,
+            pending_read: None,
             unwritten: Vec::new(),
             is_stalled: false,
             began,
@@ -93,66 +106,77 @@ impl<'a> IrcHost<'a> {
     pub(super) async fn close(&mut self) {
         // A stopping server exits once its sessions have ended, so the write comes first.
         let _ = timeout(CLOSE_LIMIT, self.flush()).await;
-        self.drop_session();
+        self.retire_session();
         self.end_closed_session().await;
         self.transport.close().await;
     }
 
     /// Stops using the session. [`Self::end_closed_session`] tells the replica later.
-    fn drop_session(&mut self) {
+    fn retire_session(&mut self) {
         if let Some(session) = self.session.take() {
-            self.closed = Some(session);
+            self.closed_session = Some(session);
             self.deliveries = VecDeque::new();
-            self.cost = 0;
+            self.unreported_cost = 0;
         }
     }
 
+    /// Tells the replica that `closed_session` has ended, if there is such a session.
     async fn end_closed_session(&mut self) {
-        if let Some(session) = self.closed.take() {
+        if let Some(session) = self.closed_session.take() {
             Box::pin(session.end()).await;
         }
     }
 
-    /// Writes the pending lines, and tells the session that their items were sent. The write is
-    /// abandoned after [`WRITE_LIMIT`], or when the session is closed.
+    /// Writes the pending lines, and tells the replica that their items were sent. The write is
+    /// abandoned after [`WRITE_LIMIT`], or when the server closes the session.
+    ///
+    /// # Errors
+    /// This write or an earlier one was abandoned.
     async fn flush(&mut self) -> Result<(), Disconnected> {
         let lines = std::mem::take(&mut self.unwritten);
         if !lines.is_empty() && !self.is_stalled {
             let session = self.session.as_ref();
             let abandoned = async move {
                 match session {
-                    Some(session) => drop(timeout(WRITE_LIMIT, session.wait_closed()).await),
+                    Some(session) => {
+                        let _ = timeout(WRITE_LIMIT, session.wait_closed()).await;
+                    }
                     None => tokio::time::sleep(WRITE_LIMIT).await,
                 }
             };
             self.is_stalled = tokio::select! { biased;
-                // After an error, the lines that the client sent before it left are still read.
+                // A failed write is ignored, so that the lines that the client sent before it left
+                // are still read.
                 _ = self.transport.write(&lines) => false,
                 () = abandoned => true,
             };
         }
 
         if let Some(session) = &self.session {
-            session.on_sent(std::mem::take(&mut self.cost));
+            session.on_sent(std::mem::take(&mut self.unreported_cost));
         }
         if self.is_stalled { Err(Disconnected) } else { Ok(()) }
     }
 
-    /// Returns an input that needs no waiting.
-    fn ready_input(&mut self, reads: bool) -> Option<Input> {
+    /// Takes the next input that [`Self::wait`] has stored, if any. Deliveries come first. The
+    /// result of a read is only taken if the translator `may_read`.
+    fn take_ready_input(&mut self, may_read: bool) -> Option<Input> {
         if let Some(Deliveries { items, cost }) = self.deliveries.pop_front() {
-            self.cost += cost;
+            self.unreported_cost += cost;
             return Some(Input::Deliveries(items));
         }
 
         // Free the buffer, so that an idle connection has none.
         self.deliveries = VecDeque::new();
-        self.unread.take_if(|_| reads)
+        if may_read { self.pending_read.take() } else { None }
     }
 
-    /// Waits for an input, until `deadline` after the start of the connection. Returns `None` if it
-    /// has stored the input for [`Self::ready_input`].
-    async fn wait(&mut self, reads: bool, deadline: Duration) -> Option<Input> {
+    /// Waits for the client if the translator `may_read`, for the session's queue, and for
+    /// `deadline`, which counts from the start of the connection.
+    ///
+    /// Returns the input if the deadline has passed or the session has ended. Otherwise it stores
+    /// what has arrived for [`Self::take_ready_input`], and returns `None`.
+    async fn wait(&mut self, may_read: bool, deadline: Duration) -> Option<Input> {
         let deadline = self.began.checked_add(deadline);
         let deadline = deadline.unwrap_or_else(|| Instant::now() + DEADLINE_MAX);
         if self.timer.deadline() != deadline {
@@ -168,14 +192,15 @@ impl<'a> IrcHost<'a> {
         };
 
         tokio::select! { biased;
-            bytes = poll_fn(|context| self.transport.poll_read(context)), if reads => {
-                self.unread = Some(bytes.map_or(Input::Disconnected, Input::Bytes));
-                // A `PONG` must follow all that was queued before its `PING`, even items that are
-                // being held for batching.
+            bytes = poll_fn(|context| self.transport.poll_read(context)), if may_read => {
+                self.pending_read = Some(bytes.map_or(Input::Disconnected, Input::Bytes));
+                // The bytes may have a `PING`. Its `PONG` must follow all items that were queued
+                // before it, so take even those that the queue is holding back for batching.
                 self.deliveries = queue.map(|queue| queue.take_all()).unwrap_or_default();
             }
             () = &mut self.timer => return Some(Input::Timeout),
             deliveries = queued => {
+                // An empty batch means that the queue has ended.
                 if deliveries.is_empty() {
                     let reason = "The server closed the session. Connect again.";
                     return Some(Input::Ended(reason.into()));
@@ -188,16 +213,18 @@ impl<'a> IrcHost<'a> {
 }
 
 impl Host for &mut IrcHost<'_> {
-    async fn next(&mut self, reads: bool, deadline: Duration) -> Input {
+    async fn next(&mut self, may_read: bool, deadline: Duration) -> Input {
         self.end_closed_session().await;
         loop {
-            if self.deliveries.is_empty() && self.flush().await.is_err() {
-                return Input::Disconnected;
+            // Write only once the translator has seen all deliveries, so that they share a write.
+            if self.deliveries.is_empty() {
+                let Ok(()) = self.flush().await else { return Input::Disconnected };
             }
-            if let Some(input) = self.ready_input(reads) {
+
+            if let Some(input) = self.take_ready_input(may_read) {
                 return input;
             }
-            if let Some(input) = self.wait(reads, deadline).await {
+            if let Some(input) = self.wait(may_read, deadline).await {
                 return input;
             }
         }
@@ -213,7 +240,7 @@ impl Host for &mut IrcHost<'_> {
     }
 
     async fn open_session(&mut self) -> Result<(), Rejection> {
-        self.drop_session();
+        self.retire_session();
         self.end_closed_session().await;
         let options = SessionOptions { deadline: None, source: self.source };
         let session = self.sessions.open(options).await.ok_or_else(local::Rejection::stopping)?;
@@ -222,17 +249,20 @@ impl Host for &mut IrcHost<'_> {
     }
 
     fn close_session(&mut self) {
-        self.drop_session();
+        self.retire_session();
     }
 
     async fn submit(&mut self, request: Request) {
         let Some(session) = &self.session else { return };
         if session.submit_unencoded(request).await.is_err() {
+            // The server is stopping. Ending the queue makes `next` report the session's end.
             session.queue.finish();
         }
     }
 
     async fn log_in(&mut self, login: Login) -> Result<LoggedIn, Rejection> {
+        // A login runs in a temporary session. Its result arrives as a feature's update, which is a
+        // `Fact`, and a rejection as an error of `next`.
         let logged_in = async {
             let mut session = LocalSession::open(self.sessions, self.peer.address).await?;
             session.send_feature(&login).await?;
@@ -249,6 +279,7 @@ impl Host for &mut IrcHost<'_> {
     }
 
     fn certificate(&self) -> Option<Fingerprint> {
+        // `Peer` has the fingerprint type of `chatty_net`. Convert it to the core's through text.
         Fingerprint::parse(&self.peer.certificate?.to_string())
     }
 
@@ -267,6 +298,7 @@ impl Host for &mut IrcHost<'_> {
     fn random(&mut self) -> u128 {
         self.random_calls += 1;
         let hash = blake3::keyed_hash(&self.random_key, &self.random_calls.to_le_bytes());
-        u128::from_le_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+        // Use the first 16 of the hash's 32 bytes.
+        u128::from_le_bytes(std::array::from_fn(|index| hash.as_bytes()[index]))
     }
 }

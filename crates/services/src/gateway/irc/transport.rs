@@ -1,4 +1,7 @@
-//! Carries IRC lines over a byte stream or a WebSocket.
+//! Carries IRC lines over a byte stream (TCP or TLS) or a WebSocket.
+//!
+//! On a stream, each line ends with CRLF. On a WebSocket, each message is one line without that
+//! ending. [`Transport`] hides the difference: it always returns and takes bytes as on a stream.
 
 use std::io;
 use std::mem::MaybeUninit;
@@ -22,11 +25,11 @@ const READ_BYTES: usize = 8 << 10;
 const WEBSOCKET_READ_BYTES: usize = 1 << 10;
 /// The size at which a WebSocket's messages are written, even if more follow.
 const WEBSOCKET_WRITE_BYTES: usize = 4 << 10;
-/// The longest WebSocket message. It exceeds the longest line, so that the translator can reject a
-/// long line without ending the connection.
+/// The longest WebSocket message that a client may send. It exceeds the longest IRC line, so that
+/// `chatty_irc` can reject a line that is too long without ending the connection.
 const MESSAGE_BYTES_MAX: usize = 16 << 10;
 
-/// A connection's bytes, after any TLS.
+/// A two-way stream of bytes, which are already decrypted if the connection uses TLS.
 pub(in crate::gateway) trait Stream:
     AsyncRead + AsyncWrite + Unpin + Send
 {
@@ -34,7 +37,8 @@ pub(in crate::gateway) trait Stream:
 
 impl<S: AsyncRead + AsyncWrite + Unpin + Send> Stream for S {}
 
-/// The kind of WebSocket message in which the server sends each line.
+/// A WebSocket subprotocol of IRCv3. It decides whether the server sends each line as a text
+/// message or as a binary one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::gateway) enum Subprotocol {
     Text,
@@ -44,6 +48,7 @@ pub(in crate::gateway) enum Subprotocol {
 impl Subprotocol {
     pub(in crate::gateway) const ALL: [Self; 2] = [Self::Text, Self::Binary];
 
+    /// The subprotocol's name in the `Sec-WebSocket-Protocol` header.
     pub(in crate::gateway) const fn name(self) -> &'static str {
         match self {
             Self::Text => "text.ircv3.net",
@@ -79,15 +84,18 @@ impl Transport {
         Self::WebSocket(Box::new(socket), subprotocol)
     }
 
-    /// Reads some bytes, or `None` if the connection has ended. A stream needs no buffer to wait.
+    /// Reads some bytes, or returns `None` if the connection has ended or failed. From a stream,
+    /// the bytes may end in the middle of a line.
     pub(super) fn poll_read(&mut self, context: &mut Context<'_>) -> Poll<Option<Vec<u8>>> {
         match self {
             Self::Stream(stream) => {
-                let mut buffer = [MaybeUninit::uninit(); READ_BYTES];
-                let mut buffer = ReadBuf::uninit(&mut buffer);
+                // The buffer is on the stack, so that an idle connection has none.
+                let mut storage = [MaybeUninit::uninit(); READ_BYTES];
+                let mut buffer = ReadBuf::uninit(&mut storage);
                 let read = ready!(Pin::new(stream).poll_read(context, &mut buffer));
                 let bytes = buffer.filled();
-                Poll::Ready((read.is_ok() && !bytes.is_empty()).then(|| bytes.to_vec()))
+                let has_ended = read.is_err() || bytes.is_empty();
+                Poll::Ready(if has_ended { None } else { Some(bytes.to_vec()) })
             }
             Self::WebSocket(socket, _) => loop {
                 match ready!(socket.poll_next_unpin(context)) {
@@ -102,7 +110,7 @@ impl Transport {
         }
     }
 
-    /// Writes complete lines.
+    /// Writes and flushes `lines`, each of which must end with CRLF.
     pub(super) async fn write(&mut self, lines: &[u8]) -> io::Result<()> {
         match self {
             Self::Stream(stream) => {
@@ -110,6 +118,7 @@ impl Transport {
                 stream.flush().await
             }
             Self::WebSocket(socket, subprotocol) => {
+                // The box keeps this function's future small for the other kind of transport.
                 let written = Box::pin(write_messages(socket, *subprotocol, lines)).await;
                 written.map_err(io::Error::other)
             }
@@ -138,6 +147,7 @@ impl Transport {
     }
 }
 
+/// Sends each of `lines` as one WebSocket message, without its CRLF, and then flushes.
 async fn write_messages(
     socket: &mut WebSocketStream<Box<dyn Stream>>,
     subprotocol: Subprotocol,
