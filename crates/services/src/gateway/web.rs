@@ -1,9 +1,15 @@
-//! The TCP gateway. It serves the web app, browser sessions over WebSocket, files, and native
-//! clients over TLS on networks that block UDP. It admits the same clients as the QUIC gateway, and
-//! allows unencrypted connections from this machine.
+//! The web gateway, which serves all client traffic over TCP except for IRC's own listeners:
+//!
+//! - HTTP: the web app, its sessions over WebSocket, files, webhooks and the API
+//! - native clients and their file transfers, over TLS, on networks that block UDP
+//! - the audio and video of calls
+//! - the TLS handshake by which a certificate authority validates an ACME challenge
 //!
 //! All of these share a port. This file sets the gateway up, and passes each new connection to the
-//! child module for its protocol.
+//! module for its protocol. The first byte identifies the protocol, and for TLS the handshake does.
+//!
+//! The gateway admits the same clients as the QUIC gateway. An unencrypted connection counts as
+//! private if it comes from this machine or from a trusted reverse proxy: see `Exposure`.
 
 mod routes;
 mod route_table;
@@ -89,43 +95,61 @@ pub(crate) use monitoring::serve_monitoring;
 pub(crate) use tls::Certificates;
 pub(crate) use trust::trust_problem;
 
-/// The timeout for the TLS handshake and the request headers.
+/// How long a new connection has for its TLS handshake and its first request's headers.
 const HELLO_LIMIT: Duration = Duration::from_secs(15);
-/// The timeout for a session's first request, which makes 10 s in total.
+/// How long a new session has to send its first request.
 const ATTACH_LIMIT: Duration = Duration::from_secs(9);
 /// The maximum number of connections that are not sessions yet, or only load the web app or files.
 const HTTP_CONNECTIONS_MAX: usize = 4096;
-/// The maximum number of those from one address. A browser opens up to six.
+/// The maximum number of such connections from one address. A browser opens up to six.
 const ADDRESS_CONNECTIONS_MAX: usize = 512;
 /// The first byte of a TLS connection.
 pub(super) const TLS_HANDSHAKE: u8 = 22;
 
-/// The TCP gateway. Clones share its state.
+/// The web gateway. Clones share its state.
 #[derive(Clone)]
 pub(crate) struct WebGateway(Arc<Inner>);
 
+/// The state that all clones of a [`WebGateway`] share.
 struct Inner {
+    /// This server's name.
     name: ServerName,
+    /// The `[web]` section of the configuration.
     web: Web,
+    /// Admits clients and opens their sessions.
     sessions: Sessions,
+    /// Runs the uploads and downloads of files.
     transfers: Transfers,
+    /// Forwards the audio and video of calls.
     media: chatty_media::Media,
+    /// Serves the IRC clients that connect by WebSocket. `None` if IRC is off.
     irc: Option<IrcGateway>,
+    /// The way to the event loop.
     inbox: InboxSender,
+    /// The current addresses of this server and its cluster.
     site: SiteWatch,
+    /// The web app's files.
     assets: Assets,
     certificates: Certificates,
+    /// The data of the `/live` dashboard. `None` if the cluster's CA certificate is unusable.
     dashboard: Option<Dashboard>,
+    /// Issues and verifies the tokens that give access to the dashboard.
     tokens: DashboardTokens,
     sso: Arc<SingleSignOn>,
     monitor: Monitor,
-    /// Signals the listeners to close, so that browsers try the other servers with the same name.
+    /// Signals the listeners to close while this server accepts no clients. Browsers then try the
+    /// other servers that share its host name.
     suspend: Notify,
+    /// Whether a request through a reverse proxy that is not trusted has been logged.
     has_logged_proxy: AtomicBool,
+    /// Enforces [`HTTP_CONNECTIONS_MAX`].
     http_connections: Arc<Semaphore>,
+    /// Enforces [`ADDRESS_CONNECTIONS_MAX`].
     http_addresses: AddressLimiter,
+    /// Limits the requests that hold parts of a file in memory.
     file_requests: RequestLimiter,
-    /// Where sessions run, even if their connection has transferred a file before.
+    /// The Tokio runtime on which sessions are spawned. It may not be the current one, because a
+    /// connection moves to other threads once it transfers a file.
     runtime: Handle,
 }
 
@@ -139,14 +163,14 @@ struct Caller {
     exposure: Exposure,
 }
 
-/// Whether third parties can read the connection.
+/// How well a connection is protected from being read by third parties.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Exposure {
-    /// No: it is encrypted.
+    /// The connection uses TLS.
     Encrypted,
-    /// No: it comes from this machine or from a trusted proxy.
+    /// The connection is unencrypted, but comes from this machine or from a trusted proxy.
     Local,
-    /// Yes.
+    /// The connection is unencrypted, and anyone on the network can read it.
     Plaintext,
 }
 
@@ -159,7 +183,9 @@ pub(crate) struct WebServices {
     pub(crate) inbox: InboxSender,
     pub(crate) monitor: Monitor,
     pub(crate) cluster: ClusterWatch,
+    /// Exchanges data, such as web addresses and certificates, with the other servers' gateways.
     pub(crate) announcements: Announcements,
+    /// The web app's files.
     pub(crate) files: WebFiles,
 }
 
@@ -183,16 +209,22 @@ impl WebGateway {
             files,
         } = services;
 
-        let authority = CertificateDer::from_pem_slice(credentials.authority_pem.as_bytes()).ok();
-        let authority = authority.map(|authority| Fingerprint::of(&authority));
+        // `authority` is the fingerprint by which clients recognize the cluster's own CA.
+        let authority_certificate =
+            CertificateDer::from_pem_slice(credentials.authority_pem.as_bytes()).ok();
+        let authority = authority_certificate.map(|certificate| Fingerprint::of(&certificate));
         let dashboard =
             authority.and_then(|authority| Dashboard::new(cluster.clone(), authority).ok());
-        let disk = credentials.identity.server;
+
+        // Keep the addresses of this server and its cluster current.
+        let server_id = credentials.identity.server;
         let updater =
-            SiteUpdater::new(config.clone(), disk, authority, cluster.clone(), inbox.clone());
+            SiteUpdater::new(config.clone(), server_id, authority, cluster.clone(), inbox.clone());
         let site = updater.watch();
         tasks.spawn(updater.run(announcements.clone()));
 
+        // A server can have three web origins, such as the one that users open and one that leads
+        // to it alone. Each may need a task that obtains and renews its certificate.
         let certificates = Certificates::new(config.web.certificate.clone(), credentials);
         if let Some(authority) = authority {
             for scope in [Scope::Main, Scope::Direct, Scope::Previous] {
@@ -211,12 +243,14 @@ impl WebGateway {
             }
         }
 
-        let sites = site.clone();
+        let site_for_sso = site.clone();
+        let web_origins = move || {
+            let site = site_for_sso.borrow();
+            // The origins of all serving servers, and that of the cluster's previous public name.
+            [&site.pages[..], site.previous.as_slice()].concat()
+        };
         let sso =
-            SingleSignOn::new(credentials.token_key.clone(), cluster, inbox.clone(), move || {
-                let site = sites.borrow();
-                [&site.pages[..], site.previous.as_slice()].concat()
-            });
+            SingleSignOn::new(credentials.token_key.clone(), cluster, inbox.clone(), web_origins);
         tasks.spawn(probe::run(sso.clone(), monitor.is_sso_failing.clone()));
 
         Self(Arc::new(Inner {
@@ -243,6 +277,7 @@ impl WebGateway {
         }))
     }
 
+    /// Returns the current addresses of this server and its cluster.
     fn site(&self) -> Arc<Site> {
         self.0.site.borrow().clone()
     }
@@ -261,47 +296,50 @@ impl WebGateway {
         self.0.certificates.clone()
     }
 
-    /// Starts the TCP listeners, including those for IRC, for up to this many sessions.
-    pub(crate) fn start_listening(&self, sessions: usize, tasks: &mut JoinSet<()>) {
+    /// Starts the TCP listeners, including those for IRC. First it raises the process's limit on
+    /// open files, so that `sessions_max` sessions fit.
+    pub(crate) fn start_listening(&self, sessions_max: usize, tasks: &mut JoinSet<()>) {
         if !self.0.web.listen.is_empty() || self.0.irc.is_some() {
-            // An HTTP connection has two descriptors.
-            file_limit::raise(sessions.saturating_add(2 * HTTP_CONNECTIONS_MAX));
+            // A session has one file descriptor. An HTTP connection has two: see `serve`.
+            file_limit::raise(sessions_max.saturating_add(2 * HTTP_CONNECTIONS_MAX));
         }
 
         if let Some(irc) = &self.0.irc {
             irc.start_listening(&self.0.certificates, &self.0.monitor.bind_failures, tasks);
         }
-        let all = &self.0.web.listen;
-        for address in all {
-            tasks.spawn(listen::run(self.clone(), *address, bind(*address, all)));
+        let all_addresses = &self.0.web.listen;
+        for address in all_addresses {
+            tasks.spawn(listen::run(self.clone(), *address, bind(*address, all_addresses)));
         }
     }
 
+    /// Describes each listener that can't bind its address now.
     pub(crate) fn bind_failures(&self) -> Vec<String> {
         self.0.monitor.bind_failures.list()
     }
 
-    /// Creates a link to `/live` that is valid for an hour. The token is in the fragment, which
-    /// browsers do not send.
+    /// Creates a link to the `/live` dashboard that is valid for an hour. The token is in the
+    /// fragment, which browsers do not send.
     ///
     /// # Errors
     /// This server does not serve the web app.
     pub(crate) fn live_link(&self) -> Result<String, String> {
-        let page = self.site().origin.clone();
-        let page =
-            page.ok_or("this server does not serve the web app: set listen in the [web] section of server.toml")?;
-        Ok(format!("{page}/live#{}", self.0.tokens.issue(SystemTime::now())))
+        let origin = self.site().origin.clone();
+        let origin =
+            origin.ok_or("this server does not serve the web app: set listen in the [web] section of server.toml")?;
+        Ok(format!("{origin}/live#{}", self.0.tokens.issue(SystemTime::now())))
     }
 
-    /// Serves a connection to its end.
-    async fn serve(self, stream: TcpStream, from: SocketAddr) {
-        let peer = from;
-        let from = from.ip().to_canonical();
+    /// Finds out which protocol a new connection uses, and serves the connection to its end.
+    async fn serve(self, stream: TcpStream, remote: SocketAddr) {
+        let from = remote.ip().to_canonical();
         let is_proxy = self.0.web.trusted_proxies.contains(&from);
         if is_proxy {
+            // Tell monitoring that a trusted proxy is in use.
             self.0.monitor.proxy.send_replace(ProxyState::Trusted);
         }
 
+        // Drop the connection if there are too many, in total or from its address.
         let Ok(connection_permit) = self.0.http_connections.clone().try_acquire_owned() else {
             return;
         };
@@ -320,8 +358,11 @@ impl WebGateway {
 
         // The first byte tells media, unencrypted HTTP and TLS apart.
         if first_byte == [chatty_media::Media::TCP_FIRST_BYTE] {
-            return self.0.media.serve_tcp(stream, peer).await;
+            return self.0.media.serve_tcp(stream, remote).await;
         }
+
+        // A second handle to the socket, by which its options can be changed after the stream has
+        // been handed over.
         let Ok(socket) = SockRef::from(&stream).try_clone() else { return };
         if first_byte != [TLS_HANDSHAKE] {
             let exposure =
@@ -383,7 +424,8 @@ impl WebGateway {
         SessionOptions { deadline: Some(Instant::now() + ATTACH_LIMIT), source }
     }
 
-    /// Returns the address, unless it is that of a proxy that did not identify its client.
+    /// Returns `from` as the client's address. Returns `None` if `from` is a trusted proxy's, which
+    /// means that the proxy did not identify its client.
     fn client_address(&self, from: IpAddr) -> Option<IpAddr> {
         (!self.0.web.trusted_proxies.contains(&from)).then_some(from)
     }
@@ -396,11 +438,11 @@ pub(super) async fn hang_up<S>(stream: &mut S)
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
-    let received = async {
+    let shut_down_and_drain = async {
         if stream.shutdown().await.is_ok() {
-            let mut rest = [0; 1024];
-            while matches!(stream.read(&mut rest).await, Ok(1..)) {}
+            let mut discarded = [0; 1024];
+            while matches!(stream.read(&mut discarded).await, Ok(1..)) {}
         }
     };
-    let _ = tokio::time::timeout(CLOSE_LIMIT, received).await;
+    let _ = tokio::time::timeout(CLOSE_LIMIT, shut_down_and_drain).await;
 }
