@@ -1,10 +1,14 @@
-//! The HTTP API under `/api/v1`. Each request runs in a session of its own, which attaches with the
-//! caller's API token, so the core applies the same access rules and limits as for any client.
+//! The HTTP API under `/api/v1`. This file finds a request's route, and calls its handler.
 //!
-//! - `routes`: the table of routes, which drives both dispatch and `openapi`
+//! Each request runs in a session of its own, which attaches with the caller's API token, so the
+//! core applies the same access rules and limits as for any client.
+//!
+//! - `routes`: the table of routes, which drives both dispatch and the description in `openapi`
 //! - `route`, `input`, `output`, `parameters`, `error`: how a typed handler maps to HTTP
 //! - `call`: a request's session, and the lookups that handlers share
-//! - `rooms`, `history`, `activity`, `messages`, `plans`, `polls`, `user_groups`, `files`, `events`: the handlers
+//! - `users`, `rooms`, `history`, `activity`, `messages`, `plans`, `polls`, `user_groups`, `files`,
+//!   `events`: the handlers
+//! - `multipart`: reading an uploaded file
 //! - `objects`: messages and changes as JSON
 //! - `cursor`: the event stream's position
 //! - `slack`: the subset of Slack's API, for apps
@@ -51,10 +55,13 @@ use routes::ROUTES;
 pub(super) const PREFIX: &str = "/api/";
 /// What the paths of this version start with.
 const BASE: &str = "/api/v1";
-/// The only path that needs no token.
-const DESCRIPTION: &str = "/openapi.json";
+/// The path of the OpenAPI description, after [`BASE`]. It is the only one that needs no token.
+const OPENAPI_PATH: &str = "/openapi.json";
 
 /// Responds to a request for a path under [`PREFIX`].
+///
+/// `admission` is the result of the gateway's earlier checks of the connection and the headers.
+/// `deadline` is when the connection will be closed, which a handler can postpone.
 pub(super) async fn respond(
     gateway: &WebGateway,
     request: Request<Incoming>,
@@ -70,16 +77,20 @@ pub(super) async fn respond(
                 "the API is only served over TLS; use https://, and revoke any token that you sent";
             Err(ApiError::new(StatusCode::FORBIDDEN, "tls-required", reason))
         }
+        // The `Host` or `Origin` header is not one of this cluster's.
         Err(Blocked::Foreign(reason)) => {
             Err(ApiError::new(StatusCode::FORBIDDEN, "forbidden", reason))
         }
     };
 
     let mut response = response.unwrap_or_else(ApiError::into_response);
+    // `POLICY` is the Content Security Policy for files. It lets a response run and load nothing.
     add_security_headers(&mut response, HeaderValue::from_static(POLICY));
     response
 }
 
+/// Passes a request to Slack's API, answers it with the OpenAPI description, or authenticates it
+/// and calls its route's handler.
 async fn dispatch(
     gateway: &WebGateway,
     head: Parts,
@@ -92,18 +103,20 @@ async fn dispatch(
         return Ok(slack::respond(gateway, head, body, (from, caller.exposure), deadline).await);
     }
 
+    // A path outside `BASE` becomes empty, and so matches no route.
     let path = head.uri.path().strip_prefix(BASE).unwrap_or_default();
-    if path == DESCRIPTION {
+    if path == OPENAPI_PATH {
         if head.method != Method::GET {
             return Ok(method_not_allowed("GET"));
         }
         return Ok(streamed(json(openapi::DOCUMENT.as_str())));
     }
 
+    // Match the path first and the method second, to tell a 404 from a 405.
     let mut matching: Vec<_> =
         ROUTES.iter().filter_map(|route| Some((route, route.match_path(path)?))).collect();
     if matching.is_empty() {
-        let reason = format!("there is no such route; {BASE}{DESCRIPTION} lists them all");
+        let reason = format!("there is no such route; {BASE}{OPENAPI_PATH} lists them all");
         return Err(ApiError::not_found("no-such-route", reason));
     }
     let Some(index) = matching.iter().position(|(route, _)| route.method == head.method) else {
@@ -111,11 +124,12 @@ async fn dispatch(
         return Ok(method_not_allowed(&methods.join(", ")));
     };
 
-    let (route, path) = matching.swap_remove(index);
-    let call = Call::open(gateway.clone(), head, path, from, deadline).await?;
+    let (route, path_values) = matching.swap_remove(index);
+    let call = Call::open(gateway.clone(), head, path_values, from, deadline).await?;
     (route.handler)(call, body).await
 }
 
+/// The response with status 405. `allowed` lists the path's methods, as in `GET, POST`.
 fn method_not_allowed(allowed: &str) -> StreamedResponse {
     let reason = format!("this path only supports {allowed}");
     let mut response =

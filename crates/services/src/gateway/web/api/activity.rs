@@ -1,4 +1,9 @@
-//! Listing the account's Activity, and marking it as read.
+//! The HTTP API's handlers for listing an account's Activity and marking it as read.
+//!
+//! Activity is a user's inbox. It has the messages that mention the user or are urgent for them,
+//! the threads that they follow, and the messages that they have saved.
+//!
+//! A handler takes the authenticated `Call`, the parsed query, and the body (`()` if it has none).
 
 use chatty_core::chat::features::timeline::activity::{
     ActivityFilter, ActivityKind, ITEMS_MAX, ListActivity,
@@ -14,6 +19,7 @@ use super::input::{Json, NoQuery};
 use super::objects::Message;
 use super::parameters::{MessageQuery, Number, Position};
 
+// The values of the query's `filter`. Each stands for the core's `ActivityFilter` of that name.
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(inline)]
@@ -38,6 +44,7 @@ pub(super) struct ActivityQuery {
     limit: Option<Number<1, { ITEMS_MAX as u64 }>>,
 }
 
+// One page of the Activity.
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Activity {
     /// Newest first. A page may be short or empty although more follow.
@@ -61,16 +68,19 @@ struct ActivityItem {
     message: Message,
 }
 
+/// The `kind` of an item in the API's JSON.
 const fn kind_name(kind: ActivityKind) -> &'static str {
     match kind {
         ActivityKind::Urgent => "urgent",
         ActivityKind::RoomMention => "channel",
         ActivityKind::Thread => "thread",
         ActivityKind::Saved => "saved",
+        // `Mention`, and any kind that is added later.
         _ => "mention",
     }
 }
 
+/// Handles `GET /activity`: returns one page of items.
 pub(super) async fn list(
     mut call: Call,
     query: ActivityQuery,
@@ -85,8 +95,13 @@ pub(super) async fn list(
     };
 
     let before = query.before.map(|Position(key)| key);
-    let page = call.query(ListActivity::new(0, filter, before, limit(query.limit))).await?;
+    // The page repeats this ID. The session requests only one page, so any number will do.
+    let page_id = 0;
+    let request = ListActivity::new(page_id, filter, before, limit(query.limit));
+    let page = call.query(request).await?;
+
     let items = page.items.iter().filter_map(|item| {
+        // A direct message has no room name, and `Message::of` needs none for it.
         let room = item.room_name.as_deref().unwrap_or_default();
         Some(ActivityItem {
             kind: kind_name(item.kind),
@@ -99,16 +114,20 @@ pub(super) async fn list(
     Ok(Json(Activity { items: items.collect(), next, complete: page.is_complete }))
 }
 
+/// Handles `PUT /activity/read`: marks every item as read.
 pub(super) async fn mark_all_read(mut call: Call, _: NoQuery, (): ()) -> Result<(), ApiError> {
     call.feature(MarkAllRead::Activity).await?;
     Ok(())
 }
 
+/// Handles `PUT /rooms/{room}/messages/{mid}/read`: marks the message as seen. If it is a reply,
+/// its thread is also marked as read up to it.
 pub(super) async fn mark_read(mut call: Call, query: MessageQuery, (): ()) -> Result<(), ApiError> {
     let (_, message, entry) = call.message(query.author).await?;
-    let reply = entry.event.details().reply;
     let mut changes = vec![FlagChange::Seen(message.into())];
-    changes.extend(reply.map(|reply| FlagChange::ThreadRead(reply.root, entry.key())));
+    if let Some(reply) = entry.event.details().reply {
+        changes.push(FlagChange::ThreadRead(reply.root, entry.key()));
+    }
     call.feature(SetFlags::new(message.room, changes)).await?;
     Ok(())
 }

@@ -1,4 +1,15 @@
-//! An authenticated request: its session, and the lookups that handlers share.
+//! [`Call`], the context that every handler of the HTTP API gets: one authenticated HTTP request.
+//! It has nothing to do with audio and video calls.
+//!
+//! A call has its own session with the core, which attaches with the request's bearer token. A
+//! handler sends requests through that session, and gets back the items that answer them:
+//!
+//! - [`Call::request`] sends a request of the base protocol, and [`Call::feature`] a feature's.
+//! - [`Call::query`] also picks the typed response out of the items.
+//! - [`Call::change`] also waits to learn how durable the change is.
+//!
+//! The other methods are lookups that handlers share. They find the conversation or the message
+//! that a path such as `/rooms/{room}/messages/{mid}` names.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -32,49 +43,62 @@ use crate::gateway::web::deadline::Deadline;
 /// How long the core may take for one response.
 const RESPONSE_LIMIT: Duration = Duration::from_secs(10);
 
+/// One authenticated HTTP request, and its session with the core.
 pub(super) struct Call {
     pub(super) gateway: WebGateway,
+    /// The request's method, URI and headers.
     pub(super) head: Parts,
+    /// The client's address.
     pub(super) from: IpAddr,
+    /// When the HTTP connection will be closed. A handler that runs for long postpones this.
     pub(super) deadline: Deadline,
     pub(super) session: LocalSession,
+    /// The response to the session's attach. It has the caller's account and the cluster time.
     pub(super) welcome: Welcome,
-    welcomed: Instant,
-    path: PathValues,
+    /// When `welcome` arrived.
+    welcomed_at: Instant,
+    /// The values of the placeholders in the route's path, such as `{room}`.
+    path_values: PathValues,
 }
 
 /// A room or a direct conversation that the caller may know of.
 pub(super) struct Conversation {
     pub(super) id: RoomId,
-    /// The room's name, or `@` and the other user's.
+    /// The room's name, or `@` and the other user's name.
     pub(super) name: String,
+    /// How a request to the core addresses the conversation.
     pub(super) target: Target,
 }
 
-async fn in_time<T>(response: impl Future<Output = Result<T, Rejection>>) -> Result<T, Rejection> {
+/// Waits for a response of the core, and fails after [`RESPONSE_LIMIT`].
+async fn with_timeout<T>(
+    response: impl Future<Output = Result<T, Rejection>>,
+) -> Result<T, Rejection> {
     let reason =
         "the server did not respond in time, and a change may still take effect; try again";
     timeout(RESPONSE_LIMIT, response).await.unwrap_or_else(|_| Err(Rejection::unavailable(reason)))
 }
 
+/// Returns the token in the `Authorization` header. Only its prefix is checked here, and the core
+/// verifies it when the session attaches.
 fn bearer_token(head: &Parts) -> Result<Vec<u8>, ApiError> {
-    let value = head.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
-    match value.and_then(|value| value.split_once(' ')).map(|(scheme, rest)| (scheme, rest.trim()))
-    {
-        Some((scheme, token))
-            if scheme.eq_ignore_ascii_case("bearer")
-                && PREFIXES.iter().any(|prefix| token.starts_with(prefix)) =>
-        {
-            Ok(token.into())
+    let header = head.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
+    if let Some((scheme, token)) = header.and_then(|header| header.split_once(' ')) {
+        let token = token.trim();
+        let is_api_token = PREFIXES.iter().any(|prefix| token.starts_with(prefix));
+        if scheme.eq_ignore_ascii_case("bearer") && is_api_token {
+            return Ok(token.into());
         }
-        _ => Err(ApiError::because(
-            ErrorReason::BadToken,
-            "send `Authorization: Bearer TOKEN`, with a token from `chatty token create`",
-        )),
     }
+
+    let reason = "send `Authorization: Bearer TOKEN`, with a token from `chatty token create`";
+    Err(ApiError::because(ErrorReason::BadToken, reason))
 }
 
-/// Attaches a session with the request's token. With a cursor, it receives the events after that.
+/// Opens a session, and attaches it with the request's token.
+///
+/// An event stream passes a `cursor`. Its session then receives the events after that position,
+/// including direct messages.
 pub(super) async fn attach(
     gateway: &WebGateway,
     head: &Parts,
@@ -94,10 +118,11 @@ pub(super) async fn attach(
         let welcome = session.attach(attach).await?;
         Ok((session, welcome))
     };
-    Ok(in_time(attached).await?)
+    Ok(with_timeout(attached).await?)
 }
 
-/// Reads from the replica, outside any session.
+/// Runs `read` on the server's state machine, in the event loop, and returns its result. No session
+/// is involved, so no access rules apply.
 pub(super) async fn inspect<T: Send + 'static>(
     gateway: &WebGateway,
     read: impl FnOnce(&Replica) -> T + Send + 'static,
@@ -112,30 +137,41 @@ pub(super) fn response_to<R: Query>(items: &[Item]) -> Result<R::Response, ApiEr
 }
 
 impl Call {
+    /// Authenticates a request, by attaching a new session with its token.
     pub(super) async fn open(
         gateway: WebGateway,
         head: Parts,
-        path: PathValues,
+        path_values: PathValues,
         from: IpAddr,
         deadline: Deadline,
     ) -> Result<Self, ApiError> {
         let (session, welcome) = attach(&gateway, &head, from, None).await?;
 
-        Ok(Self { gateway, head, from, deadline, session, welcome, welcomed: Instant::now(), path })
+        Ok(Self {
+            gateway,
+            head,
+            from,
+            deadline,
+            session,
+            welcome,
+            welcomed_at: Instant::now(),
+            path_values,
+        })
     }
 
     pub(super) const fn account(&self) -> AccountId {
         self.welcome.account
     }
 
-    /// The value of a placeholder in the route's path.
+    /// The value of a placeholder in the route's path, such as `room` for `{room}`. It is empty if
+    /// the route has no such placeholder.
     pub(super) fn path_value(&self, name: &str) -> String {
-        self.path.get(name).cloned().unwrap_or_default()
+        self.path_values.get(name).cloned().unwrap_or_default()
     }
 
     /// The cluster's time, in Unix milliseconds.
     pub(super) fn now_ms(&self) -> u64 {
-        self.welcome.clock_ms + u64::try_from(self.welcomed.elapsed().as_millis()).unwrap_or(0)
+        self.welcome.clock_ms + u64::try_from(self.welcomed_at.elapsed().as_millis()).unwrap_or(0)
     }
 
     /// An ID for a new message or change.
@@ -145,52 +181,62 @@ impl Call {
         Ok(Mid::at(self.now_ms(), random))
     }
 
+    /// Sends the request that the closure builds from a new request ID. Returns all items up to and
+    /// including its response.
     pub(super) async fn request(
         &mut self,
         request: impl FnOnce(RequestId) -> Request,
     ) -> Result<Vec<Item>, Rejection> {
-        in_time(self.session.call(request)).await
+        with_timeout(self.session.call(request)).await
     }
 
+    /// Like [`Self::request`], for a feature's request. Whatever it writes gets a new ID.
     pub(super) async fn feature(&mut self, feature: impl Feature) -> Result<Vec<Item>, Rejection> {
         self.feature_as(self.new_mid()?, feature).await
     }
 
-    /// Like [`Self::feature`], with the ID of its change or its message.
+    /// Like [`Self::feature`], but the change or message that the request writes gets the ID `mid`.
     pub(super) async fn feature_as(
         &mut self,
         mid: Mid,
         feature: impl Feature,
     ) -> Result<Vec<Item>, Rejection> {
-        in_time(self.session.call_feature(mid, &feature)).await
+        with_timeout(self.session.call_feature(mid, &feature)).await
     }
 
-    /// Sends a request, and returns the response that it declares.
+    /// Sends a feature's request, and returns its typed response.
     pub(super) async fn query<R: Query>(&mut self, request: R) -> Result<R::Response, ApiError> {
         response_to::<R>(&self.feature(request).await?)
     }
 
-    /// Makes a change, and waits until it is replicated or overdue.
+    /// Sends a request that makes a change, and returns how durable the change is: replicated, or
+    /// only stored if replication takes too long.
     pub(super) async fn change(&mut self, feature: impl Feature) -> Result<Level, ApiError> {
         let items = self.feature(feature).await?;
         Ok(self.level_after(items).await)
     }
 
-    /// Waits for the level of the change that has these items as its response.
+    /// Waits until the core reports how durable a change is. `items` are those that answered the
+    /// request for the change.
     pub(super) async fn level_after(&mut self, mut items: Vec<Item>) -> Level {
         loop {
-            let Some(status) = items.iter().rev().find_map(ChangeStatus::from_item) else {
+            let latest_status = items.iter().rev().find_map(ChangeStatus::from_item);
+            let Some(status) = latest_status else {
+                // The change has written nothing, or needs no other server.
                 return Level::Replicated;
             };
             if let Some(level) = status.level {
                 return level;
             }
-            let Ok(item) = in_time(self.session.next()).await else { return Level::Stored };
+
+            // The first status has no level, so wait for the next one.
+            let Ok(item) = with_timeout(self.session.next()).await else { return Level::Stored };
             items.push(item);
         }
     }
 
-    /// Looks up a room. A hidden one gets the same error as a missing one.
+    /// Looks up a room by its name. A room that is hidden from the caller gets the same error as
+    /// one that does not exist.
     pub(super) async fn find_room(&mut self, name: &str) -> Result<RoomInfo, ApiError> {
         match self.feature(FindRoom { name: name.to_owned() }).await {
             Ok(items) => {
@@ -204,15 +250,18 @@ impl Call {
         }
     }
 
-    /// Looks up a room, or a user after an `@`.
+    /// Looks up a room by its name. If `name` is `@` and a user's name or account ID, it looks up
+    /// the caller's direct conversation with that user instead.
     pub(super) async fn find_conversation(&mut self, name: &str) -> Result<Conversation, ApiError> {
         if !name.starts_with('@') {
             let RoomInfo { id, name, .. } = self.find_room(name).await?;
+            // The target has the room's ID, so it still works if the room is renamed.
             return Ok(Conversation { id, target: Target::Room(by_id(id, &name)), name });
         }
 
-        let found = self.request(|request| Who { request, room: name.to_owned() }.into()).await;
-        let user = match found.map(|mut items| items.pop()) {
+        // If its `room` starts with `@`, `Who` returns a list of just that user.
+        let response = self.request(|request| Who { request, room: name.to_owned() }.into()).await;
+        let user = match response.map(|mut items| items.pop()) {
             Ok(Some(Item::Participants(mut list))) => list.people.pop(),
             Ok(_) => None,
             Err(Rejection { cause: ErrorReason::Invalid, .. }) => None,
@@ -227,7 +276,7 @@ impl Call {
         })
     }
 
-    /// The conversation in the path.
+    /// Looks up the conversation that `{room}` in the path names.
     pub(super) async fn conversation(&mut self) -> Result<Conversation, ApiError> {
         self.find_conversation(&self.path_value("room")).await
     }
@@ -241,17 +290,18 @@ impl Call {
         response_to::<ReadMessages>(&self.select_items(conversation, selection).await?)
     }
 
-    /// Like [`Self::select`], with the updates that precede the page.
+    /// Like [`Self::select`], but returns all items of the response. Before the page, there is an
+    /// update for each message that was selected by its author and ID, and has been deleted.
     pub(super) async fn select_items(
         &mut self,
         conversation: &Conversation,
         selection: Selection,
     ) -> Result<Vec<Item>, ApiError> {
-        match self.feature(ReadMessages::new(conversation.id, selection)).await {
-            // A direct conversation doesn't exist before its first message.
-            Err(Rejection { cause: ErrorReason::NoSuchRoom, .. })
-                if conversation.target.room_name().is_none() =>
-            {
+        let response = self.feature(ReadMessages::new(conversation.id, selection)).await;
+        let is_direct = conversation.target.room_name().is_none();
+        match response {
+            // A direct conversation doesn't exist before its first message, so treat it as empty.
+            Err(Rejection { cause: ErrorReason::NoSuchRoom, .. }) if is_direct => {
                 let empty = Page {
                     request: RequestId(0),
                     lines: Vec::new(),
@@ -261,10 +311,14 @@ impl Call {
                 };
                 Ok(vec![Item::Page(empty)])
             }
-            items => Ok(items?),
+            response => Ok(response?),
         }
     }
 
+    /// Looks up a message by its ID, and returns its identity and its timeline entry.
+    ///
+    /// Clients choose message IDs, so several authors may have used the same one. The lookup then
+    /// fails unless `author` is given.
     pub(super) async fn find_message(
         &mut self,
         conversation: &Conversation,
@@ -282,18 +336,19 @@ impl Call {
         }
 
         let reason = "there is no such message, or it was deleted";
-        let found = messages.pop().and_then(|message| Some((message.identity()?, message)));
+        let found = messages.pop().and_then(|entry| Some((entry.identity()?, entry)));
         found.ok_or_else(|| ApiError::not_found("no-such-message", reason))
     }
 
-    /// The message in the path.
+    /// Looks up the message that `{room}` and `{mid}` in the path name. Returns its conversation,
+    /// its identity and its timeline entry. For `author`, see [`Self::find_message`].
     pub(super) async fn message(
         &mut self,
         author: Option<Account>,
     ) -> Result<(Conversation, Identity, Line), ApiError> {
         let mid = MessageId::try_from(self.path_value("mid")).map_err(ApiError::invalid)?;
         let conversation = self.conversation().await?;
-        let (identity, message) = self.find_message(&conversation, mid, author).await?;
-        Ok((conversation, identity, message))
+        let (identity, entry) = self.find_message(&conversation, mid, author).await?;
+        Ok((conversation, identity, entry))
     }
 }

@@ -1,4 +1,8 @@
-//! Error responses: a status, a stable code and a sentence.
+//! [`ApiError`], the error that the HTTP API's handlers return.
+//!
+//! An error becomes a response with an HTTP status and a JSON body. The body has a stable `code`
+//! for programs, and a `reason` for people. This file also chooses the status for the core's
+//! rejections and for refused file transfers.
 
 use chatty_core::session::ErrorReason;
 use chatty_core::wire::transfer::{RefusalCode, TransferRefusal};
@@ -12,7 +16,7 @@ use super::output::json_response;
 use crate::gateway::web::assets::set_header;
 use crate::gateway::web::files::StreamedResponse;
 
-/// The statuses of a route's errors.
+/// The error statuses that the OpenAPI description lists for every route, with their meanings.
 pub(super) const STATUSES: &[(StatusCode, &str)] = &[
     (StatusCode::BAD_REQUEST, "The request is malformed."),
     (StatusCode::UNAUTHORIZED, "The token is missing, invalid or revoked."),
@@ -27,7 +31,7 @@ pub(super) const STATUSES: &[(StatusCode, &str)] = &[
     (StatusCode::SERVICE_UNAVAILABLE, "This server can't serve the request now. Try another."),
 ];
 
-/// Whether a response with this status has a `Retry-After`.
+/// Whether a later retry may succeed, so that a response with this status has a `Retry-After`.
 pub(super) fn is_temporary(status: StatusCode) -> bool {
     [StatusCode::TOO_MANY_REQUESTS, StatusCode::SERVICE_UNAVAILABLE].contains(&status)
 }
@@ -42,6 +46,7 @@ pub(super) struct ApiError {
     pub(super) code: &'static str,
     /// What went wrong and what to do, for people.
     pub(super) reason: String,
+    // How long to wait before a retry. It only matters if the status `is_temporary`.
     #[serde(skip)]
     pub(super) retry_ms: u32,
 }
@@ -51,9 +56,10 @@ impl ApiError {
         Self { status, code, reason: reason.into(), retry_ms: 0 }
     }
 
-    /// The error for one of the core's reasons.
-    pub(super) fn because(code: ErrorReason, reason: impl Into<String>) -> Self {
-        let status = match code {
+    /// Creates an error whose status and code follow from `cause`, one of the core's kinds of
+    /// error. `reason` is the sentence for people.
+    pub(super) fn because(cause: ErrorReason, reason: impl Into<String>) -> Self {
+        let status = match cause {
             ErrorReason::Invalid | ErrorReason::Protocol => StatusCode::BAD_REQUEST,
             ErrorReason::BadToken => StatusCode::UNAUTHORIZED,
             ErrorReason::Unknown
@@ -71,13 +77,15 @@ impl ApiError {
             | ErrorReason::Storage => StatusCode::SERVICE_UNAVAILABLE,
             _ => StatusCode::FORBIDDEN,
         };
-        Self::new(status, code.word(), reason)
+        Self::new(status, cause.word(), reason)
     }
 
+    /// The error for a malformed request, with status 400.
     pub(super) fn invalid(reason: impl Into<String>) -> Self {
         Self::because(ErrorReason::Invalid, reason)
     }
 
+    /// The error for a request that this server can't serve now, with status 503.
     pub(super) fn unavailable(reason: impl Into<String>) -> Self {
         Self::because(ErrorReason::NotReady, reason)
     }
@@ -90,7 +98,7 @@ impl ApiError {
         Self::new(StatusCode::PAYLOAD_TOO_LARGE, "too-large", reason)
     }
 
-    /// The core's response lacked the item that the request asks for.
+    /// The error for a response of the core that lacks the item that the request asks for.
     pub(super) fn unexpected() -> Self {
         Self::unavailable("the server gave an unexpected response; try another one")
     }
@@ -99,7 +107,8 @@ impl ApiError {
         let mut response = json_response(&self);
         *response.status_mut() = self.status;
         if is_temporary(self.status) {
-            response.headers_mut().insert(RETRY_AFTER, self.retry_ms.div_ceil(1000).max(1).into());
+            let retry_seconds = self.retry_ms.div_ceil(1000).max(1);
+            response.headers_mut().insert(RETRY_AFTER, retry_seconds.into());
         } else if self.status == StatusCode::UNAUTHORIZED {
             set_header(&mut response, WWW_AUTHENTICATE, "Bearer");
         }

@@ -1,6 +1,17 @@
-//! The stream of server-sent events.
+//! The handler of `GET /events`, which follows the caller's conversations as server-sent events.
 //!
-//! A server delivers each log in order, so an event's ID can cover everything before it in its log.
+//! An [`EventStream`] reads the items of a session, and turns them into these events:
+//!
+//! - `message`, `edit`, `delete` and `reaction`, for what happens in a conversation
+//! - `gap`, if the client has missed messages and should read the history
+//! - `erased`, if an account was deleted with all its messages
+//! - `end`, with the error that ends the stream
+//!
+//! Each event's ID is the stream's [`Cursor`], from which a client can resume on any server. A
+//! server delivers each log in order, so the cursor can cover everything before an event in its
+//! log. It also advances with each *token*, an item that comes at most once a second and says how
+//! far the logs have been delivered.
+//!
 //! The session is only read while the client reads, so the core's bounds for slow clients apply.
 
 use std::collections::BTreeMap;
@@ -35,7 +46,8 @@ use crate::gateway::web::assets::set_header;
 use crate::gateway::web::deadline::Deadline;
 use crate::gateway::web::files::StreamedResponse;
 
-/// The longest silence. Proxies commonly close a connection after a minute of it.
+/// The longest silence before a keep-alive is sent. Proxies commonly close a connection after a
+/// minute of silence.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
 #[derive(Deserialize, JsonSchema)]
@@ -61,37 +73,51 @@ struct Erased {
     account: String,
 }
 
+/// An open stream, which produces the response's body one event at a time.
 pub(super) struct EventStream {
     gateway: WebGateway,
+    /// When the HTTP connection will be closed. It is renewed as long as the client reads.
     deadline: Deadline,
     session: LocalSession,
+    /// The caller's account.
     account: AccountId,
+    /// How far the client has been served.
     cursor: Cursor,
-    /// The names of the conversations that had events since the last token, which comes every second.
+    /// A cache of the conversations' names. Each token clears it, so a rename soon takes effect.
     names: BTreeMap<RoomId, String>,
-    /// What is sent before the session's items.
+    /// The first text to send, a keep-alive or a `gap` event. `None` once it has been sent.
     greeting: Option<String>,
+    /// How long to go on after the stream has caught up. At that point, `ends_at` replaces this.
     duration: Option<Duration>,
+    /// When the stream ends. `None` if it has no duration, or has not caught up yet.
     ends_at: Option<Instant>,
+    /// Whether the last text has been produced.
     has_ended: bool,
 }
 
+/// Starts a stream after the event that the `Last-Event-ID` header names, or else from now.
 pub(super) async fn stream(
     call: Call,
     query: StreamQuery,
     (): (),
 ) -> Result<EventStream, ApiError> {
+    // The call's own session has no cursor, so the stream attaches another one below.
     let Call { gateway, head, from, deadline, .. } = call;
-    let last = head.headers.get(LAST_EVENT_ID.name).map(|id| {
+    let last_id = head.headers.get(LAST_EVENT_ID.name).map(|id| {
         let reason = "Last-Event-ID is not the ID of an event; leave it out to start now";
         id.to_str().ok().and_then(LastEventId::parse).ok_or_else(|| ApiError::invalid(reason))
     });
-    let last = last.transpose()?;
+    let last_id = last_id.transpose()?;
 
     let (durable, running) =
         inspect(&gateway, |replica| (replica.durable().clone(), replica.running_logs())).await?;
-    let (vector, is_exact) =
-        last.map_or_else(|| ((*durable).clone(), true), |cursor| cursor.expand(&durable));
+    // `durable` covers the events on this server's disk. If the start is not exact, the client may
+    // miss events.
+    let (vector, is_exact) = match last_id {
+        Some(last_id) => last_id.expand(&durable),
+        None => ((*durable).clone(), true),
+    };
+
     let (session, welcome) = attach(&gateway, &head, from, Some(vector.clone())).await?;
     let mut stream = EventStream {
         gateway,
@@ -113,40 +139,48 @@ pub(super) async fn stream(
 }
 
 impl EventStream {
-    /// The ID comes last, so that a client that reads line by line never saves it before the data.
+    /// Formats a server-sent event. The ID comes last, so that a client that reads line by line
+    /// never saves it before the data.
     fn event(&self, name: &str, data: &impl Serialize) -> String {
         let data = serde_json::to_string(data).unwrap_or_default();
         format!("event: {name}\ndata: {data}\nid: {}\n\n", self.cursor)
     }
 
-    /// It has the current ID, so that the client of a quiet stream doesn't fall behind.
+    /// Formats a keep-alive. It has the current ID, so that the client of a quiet stream doesn't
+    /// fall behind.
     fn keep_alive(&self) -> String {
         format!(": keep-alive\nid: {}\n\n", self.cursor)
     }
 
-    /// The next text to send, or `None` at the end.
+    /// Waits for the next event or keep-alive, and returns its text. Returns `None` after the last.
     async fn next(&mut self) -> Option<String> {
         self.deadline.renew();
-        if self.has_ended || self.greeting.is_some() {
-            return self.greeting.take();
+        if let Some(greeting) = self.greeting.take() {
+            return Some(greeting);
+        }
+        if self.has_ended {
+            return None;
         }
 
-        let keep_alive = Instant::now() + KEEP_ALIVE;
+        let keep_alive_at = Instant::now() + KEEP_ALIVE;
         loop {
             if self.ends_at.is_some_and(|end| end <= Instant::now()) {
+                // A last keep-alive gives the client the ID to resume from.
                 self.has_ended = true;
                 return Some(self.keep_alive());
             }
 
-            let until = self.ends_at.map_or(keep_alive, |end| end.min(keep_alive));
-            let text = match timeout_at(until, self.session.next()).await {
+            let wake_at = self.ends_at.map_or(keep_alive_at, |end| end.min(keep_alive_at));
+            let outcome = match timeout_at(wake_at, self.session.next()).await {
                 Ok(Ok(item)) => self.on_item(item).await,
                 Ok(Err(rejection)) => Err(rejection.into()),
-                Err(_) => Ok((until == keep_alive).then(|| self.keep_alive())),
+                Err(_) if wake_at == keep_alive_at => Ok(Some(self.keep_alive())),
+                // `ends_at` has passed, which the next iteration handles.
+                Err(_) => Ok(None),
             };
-            match text {
+            match outcome {
                 Ok(None) => {}
-                Ok(text) => return text,
+                Ok(Some(text)) => return Some(text),
                 Err(error) => {
                     self.has_ended = true;
                     return Some(self.event("end", &error));
@@ -155,24 +189,34 @@ impl EventStream {
         }
     }
 
+    /// Handles an item of the session. Returns the event to send for it, if any. An error ends the
+    /// stream.
     async fn on_item(&mut self, item: Item) -> Result<Option<String>, ApiError> {
         Ok(match item {
+            // A message has moved to an earlier position, and the client has it from its old one.
             Item::Moved(Moved { from, .. }) if self.cursor.covers(from.event()) => None,
             Item::Event(shown) | Item::Moved(Moved { shown, .. }) => self.on_entry(shown).await?,
             Item::Token(token) => {
-                token.vector.iter().for_each(|(log, upto)| self.cursor.raise(log, upto));
+                for (log, upto) in token.vector.iter() {
+                    self.cursor.raise(log, upto);
+                }
                 self.names.clear();
-                // The first token follows everything that the client missed.
+
+                // The first token follows everything that the client missed, so the stream has now
+                // caught up.
                 if let Some(duration) = self.duration.take() {
                     self.ends_at = Some(Instant::now() + duration);
                 }
                 None
             }
             Item::Gap(Gap { room, since, .. }) => {
-                let room = Some(self.name(room).await?);
+                let room = Some(self.conversation_name(room).await?);
+                // `since` may be the first skipped entry, but `after` is exclusive. So step back by
+                // one.
                 let after = Some(Key { seq: since.seq.saturating_sub(1), ..since }.to_string());
                 Some(self.event("gap", &GapObject { room, after }))
             }
+            // Of the features' updates, only the one that reports an erased account is passed on.
             Item::Fact(update) => {
                 let erased = MessagesStale::read(&update).and_then(|stale| stale.erased);
                 erased.map(|account| self.event("erased", &Erased { account: account.to_string() }))
@@ -185,6 +229,8 @@ impl EventStream {
         })
     }
 
+    /// Returns the event for a timeline entry that is a message, an edit, a deletion or a reaction.
+    /// Returns `None` for other entries, and for those that the client already has.
     async fn on_entry(
         &mut self,
         Shown { line: entry, late }: Shown,
@@ -194,9 +240,11 @@ impl EventStream {
         if self.cursor.covers(id) {
             return Ok(None);
         }
-        let room = self.name(entry.event.room).await?;
+        let room = self.conversation_name(entry.event.room).await?;
 
-        // Only what is sent advances the cursor, because a reply shares its ID with updates that aren't.
+        // Only an entry that is sent advances the cursor. A reply has the same event ID as the
+        // update to its thread's reply count. That update is not sent, and if it advanced the
+        // cursor, the reply would be skipped.
         if let Some(update) = entry.event.update() {
             let Some(change) = Change::of(update, room) else { return Ok(None) };
             self.cursor.raise(id.log, id.seq);
@@ -208,13 +256,14 @@ impl EventStream {
         Ok(Some(self.event("message", &message)))
     }
 
-    async fn name(&mut self, room: RoomId) -> Result<String, ApiError> {
+    /// Returns a conversation's name as the caller sees it, from the cache if possible.
+    async fn conversation_name(&mut self, room: RoomId) -> Result<String, ApiError> {
         if let Some(name) = self.names.get(&room) {
             return Ok(name.clone());
         }
         let account = self.account;
         let name =
-            inspect(&self.gateway, move |context| context.conversation_name(account, room)).await?;
+            inspect(&self.gateway, move |replica| replica.conversation_name(account, room)).await?;
         self.names.insert(room, name.clone());
         Ok(name)
     }
@@ -222,7 +271,8 @@ impl EventStream {
 
 impl Output for EventStream {
     fn describe(generator: &mut SchemaGenerator) -> Value {
-        let data = [
+        // The names of the events, and the schema of their data.
+        let kinds = [
             (json!(["message"]), generator.subschema_for::<Message>()),
             (json!(["edit", "delete", "reaction"]), generator.subschema_for::<Change>()),
             (json!(["gap"]), generator.subschema_for::<GapObject>()),
@@ -230,7 +280,7 @@ impl Output for EventStream {
             (json!(["end"]), generator.subschema_for::<ApiError>()),
         ];
 
-        let events = data.map(|(names, schema)| {
+        let events = kinds.map(|(names, schema)| {
             let data =
                 json!({"type": "string", "contentMediaType": "application/json", "contentSchema": schema});
             let properties = json!({"event": {"enum": names}, "data": data, "id": {"type": "string"}});

@@ -1,5 +1,11 @@
 //! The HTTP API's handlers for reading messages: a conversation's history, one message, a thread's
 //! replies, and search.
+//!
+//! Lists come in pages. A message's `key` is its position in the timeline, and a page's `next` is
+//! the key from which the following page continues. A *thread-only* reply is one that its author
+//! has chosen to show in its thread, but not in the room.
+//!
+//! A handler takes the authenticated `Call`, the parsed query, and the body (`()` if it has none).
 
 use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::chat::features::timeline::search::{HITS_MAX, QUERY_BYTES_MAX, Search};
@@ -15,16 +21,20 @@ use super::input::Json;
 use super::objects::Message;
 use super::parameters::{Account, Flag, MessageQuery, Number, Position, Text};
 
+/// The size of a page if the query has no `limit`.
 const DEFAULT_LIMIT: u32 = 50;
 
+/// The `limit` in a query for messages. `Number<MIN, MAX>` only accepts that range.
 type PageLimit = Number<1, { PAGE_LINES_MAX as u64 }>;
 /// A time in Unix milliseconds, which fits a timestamp's 48 bits.
 type UnixMs = Number<0, { (1 << 48) - 1 }>;
 
+/// Returns the page size that a query's `limit` asks for, or the default.
 pub(super) fn limit<const MAX: u64>(limit: Option<Number<1, MAX>>) -> u32 {
     limit.and_then(|Number(limit)| limit.try_into().ok()).unwrap_or(DEFAULT_LIMIT)
 }
 
+// One page of messages in the API's JSON. The core has its own type of the same name.
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Page {
     /// Oldest first, except in a search.
@@ -67,6 +77,7 @@ pub(super) struct PageQuery {
     skip_thread_only: Flag,
 }
 
+/// Handles `GET /rooms/{room}/messages`: returns one page of a conversation's history.
 pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Json<Page>, ApiError> {
     let conversation = call.conversation().await?;
     let before = query.before.map(|Position(key)| key);
@@ -74,14 +85,16 @@ pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Jso
     let Flag(skip_thread_only) = query.skip_thread_only;
 
     // Without `after`, pages go backwards from `before`, or from the newest message.
-    let Some(Position(key)) = query.after else {
+    let Some(Position(after)) = query.after else {
         let page = if skip_thread_only {
             let key = before.unwrap_or(Key::MAX);
             call.select(&conversation, Selection::RoomBefore { key, limit }).await?
         } else {
-            let of = conversation.target.clone();
-            let items =
-                call.request(|request| History { request, of, before, limit }.into()).await?;
+            // The base protocol's `History` request includes the thread-only replies.
+            let target = conversation.target.clone();
+            let items = call
+                .request(|request| History { request, of: target, before, limit }.into())
+                .await?;
             items.iter().find_map(Response::from_item).ok_or_else(ApiError::unexpected)?
         };
 
@@ -90,27 +103,30 @@ pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Jso
 
     // With `after`, they go forwards.
     let selection = if skip_thread_only {
-        Selection::RoomAfter { key, limit }
+        Selection::RoomAfter { key: after, limit }
     } else {
-        Selection::After { key, limit }
+        Selection::After { key: after, limit }
     };
     let mut page = call.select(&conversation, selection).await?;
 
     // The selection has no upper bound, so `before` is applied here.
     let end =
         page.lines.partition_point(|message| before.is_none_or(|before| message.key() < before));
-    page.more &= end == page.lines.len();
-    page.lines.truncate(end);
+    if end < page.lines.len() {
+        page.lines.truncate(end);
+        page.more = false;
+    }
     Ok(Json(Page::new(&call, &conversation, &page, page.lines.last())))
 }
 
+/// Handles `GET /rooms/{room}/messages/{mid}`.
 pub(super) async fn message(
     mut call: Call,
     query: MessageQuery,
     (): (),
 ) -> Result<Json<Message>, ApiError> {
-    let (conversation, _, message) = call.message(query.author).await?;
-    Message::of(&message, &conversation.name, call.account())
+    let (conversation, _, entry) = call.message(query.author).await?;
+    Message::of(&entry, &conversation.name, call.account())
         .map(Json)
         .ok_or_else(ApiError::unexpected)
 }
@@ -126,6 +142,7 @@ pub(super) struct RepliesQuery {
     limit: Option<PageLimit>,
 }
 
+/// Handles `GET /rooms/{room}/messages/{mid}/replies`: returns one page of a thread's replies.
 pub(super) async fn replies(
     mut call: Call,
     query: RepliesQuery,
@@ -145,6 +162,7 @@ pub(super) async fn replies(
 #[serde(deny_unknown_fields)]
 pub(super) struct SearchQuery {
     /// Words and "quoted phrases", all of which must occur. It may be empty if there is a filter.
+    // The limit is in characters, each of which takes up to 4 bytes.
     q: Text<0, { QUERY_BYTES_MAX / 4 }>,
     /// Only in this room, or with `@` and a name in that direct conversation.
     room: Option<String>,
@@ -160,6 +178,7 @@ pub(super) struct SearchQuery {
     limit: Option<Number<1, { HITS_MAX as u64 }>>,
 }
 
+/// Handles `GET /search`: returns one page of the messages that match.
 pub(super) async fn search(
     mut call: Call,
     query: SearchQuery,

@@ -1,4 +1,8 @@
-//! Reading a request's query and body, within limits of size and time.
+//! Reads the query and the body of a request to the HTTP API, within limits of size and time.
+//!
+//! The types of a handler's parameters say what to read. [`parse_query`] fills the query's struct.
+//! The body's type implements [`Input`]: it is [`Json`] for a JSON object, [`RequestBody`] for raw
+//! bytes, or `()` if the route takes no body.
 
 use std::time::Duration;
 
@@ -16,11 +20,11 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use super::error::ApiError;
 
-/// The largest JSON body. It fits the longest text with every byte escaped.
+/// The largest JSON body. It fits the longest message text, even if every byte is escaped.
 const JSON_BYTES_MAX: usize = 128 << 10;
-/// The time for a body that is read into memory.
+/// How long [`RequestBody::read_all`] waits for the whole body.
 const READ_ALL_LIMIT: Duration = Duration::from_secs(10);
-/// How long the body of a refused request is read.
+/// For how long the unread rest of a body is read and discarded.
 const DISCARD_LIMIT: Duration = Duration::from_secs(2);
 
 /// The query of a route that has no parameters.
@@ -28,11 +32,13 @@ const DISCARD_LIMIT: Duration = Duration::from_secs(2);
 #[serde(deny_unknown_fields)]
 pub(super) struct NoQuery {}
 
-/// Parses a query. Every field of `Q` must deserialize from a string.
+/// Parses a URL's query into the struct `Q`. The parameters pass through a JSON object whose values
+/// are all strings, so every field of `Q` must deserialize from a string.
 pub(super) fn parse_query<Q: DeserializeOwned>(query: &str) -> Result<Q, ApiError> {
     let mut fields = Map::new();
     for (name, value) in form_urlencoded::parse(query.as_bytes()) {
-        if fields.insert(name.to_string(), value.into()).is_some() {
+        let earlier_value = fields.insert(name.to_string(), value.into());
+        if earlier_value.is_some() {
             return Err(ApiError::invalid(format!("the query has `{name}` more than once")));
         }
     }
@@ -40,7 +46,7 @@ pub(super) fn parse_query<Q: DeserializeOwned>(query: &str) -> Result<Q, ApiErro
         .map_err(|error| ApiError::invalid(format!("the query is invalid: {error}")))
 }
 
-/// A request's body.
+/// A request's body, as it arrives. The `Option` is only there so that `drop` can take the body.
 pub(super) struct RequestBody(Option<Incoming>);
 
 impl RequestBody {
@@ -48,7 +54,8 @@ impl RequestBody {
         Self(Some(body))
     }
 
-    /// The length that the request declares for the rest of it.
+    /// How many bytes are still to be read according to `Content-Length`, or `None` if the request
+    /// does not declare its length.
     pub(super) fn declared_len(&self) -> Option<u64> {
         self.0.as_ref()?.size_hint().exact()
     }
@@ -56,24 +63,29 @@ impl RequestBody {
     /// Reads a body of at most `max` bytes into memory.
     pub(super) async fn read_all(mut self, max: usize) -> Result<Vec<u8>, ApiError> {
         let mut bytes = Vec::new();
-        let by = Instant::now() + READ_ALL_LIMIT;
+        let deadline = Instant::now() + READ_ALL_LIMIT;
         loop {
+            // Count the declared rest too, so that a body that is too large is refused early.
             let expected = self.declared_len().unwrap_or(0).saturating_add(bytes.len() as u64);
             if expected > max as u64 {
                 let reason = format!("the body is larger than the limit of {max} bytes");
                 return Err(ApiError::too_large(reason));
             }
-            let Some(data) = self.next(by).await? else { return Ok(bytes) };
+            let Some(data) = self.next(deadline).await? else { return Ok(bytes) };
             bytes.extend_from_slice(&data);
         }
     }
 
-    /// The next bytes, which must arrive before `by`.
-    pub(super) async fn next(&mut self, by: Instant) -> Result<Option<Bytes>, ApiError> {
+    /// Returns the next bytes, which must arrive before `deadline`, or `None` at the body's end.
+    pub(super) async fn next(&mut self, deadline: Instant) -> Result<Option<Bytes>, ApiError> {
         let Some(body) = &mut self.0 else { return Ok(None) };
         let reason = "the request's body did not arrive in time";
-        let frame = timeout_at(by, body.frame()).await;
-        match frame.map_err(|_| ApiError::new(StatusCode::REQUEST_TIMEOUT, "timeout", reason))? {
+        let Ok(frame) = timeout_at(deadline, body.frame()).await else {
+            return Err(ApiError::new(StatusCode::REQUEST_TIMEOUT, "timeout", reason));
+        };
+
+        match frame {
+            // A frame of trailers has no data, and counts as empty.
             Some(Ok(frame)) => Ok(Some(frame.into_data().unwrap_or_default())),
             Some(Err(_)) => Err(ApiError::invalid("the request's body is incomplete")),
             None => Ok(None),
@@ -82,7 +94,8 @@ impl RequestBody {
 }
 
 impl Drop for RequestBody {
-    /// Unread data would reset the connection, and the client would not see why it was refused.
+    /// Discards the rest of the body in the background. Unread data would reset the connection, and
+    /// the client would not see why its request was refused.
     fn drop(&mut self) {
         if let Some(mut body) = self.0.take().filter(|body| !body.is_end_stream())
             && let Ok(runtime) = Handle::try_current()
@@ -95,9 +108,10 @@ impl Drop for RequestBody {
 
 /// What a handler takes as the request's body.
 pub(super) trait Input: Sized + Send + 'static {
-    /// Its OpenAPI request body object.
+    /// Returns the `requestBody` for the OpenAPI description, or `None` if there is no body.
     fn describe(generator: &mut SchemaGenerator) -> Option<Value>;
 
+    /// Turns a request's body into the handler's argument.
     fn read(
         headers: &HeaderMap,
         body: RequestBody,
@@ -145,7 +159,8 @@ impl<T: DeserializeOwned + JsonSchema + Send + 'static> Input for Json<T> {
         }
 
         let bytes = body.read_all(JSON_BYTES_MAX).await?;
-        // A struct would also accept an array of its fields.
+        // Parse an object first, because serde would also read a struct from an array of its
+        // fields.
         let object = serde_json::from_slice::<Map<String, Value>>(&bytes);
         let parsed = object.and_then(|object| serde_json::from_value(object.into()));
         parsed.map(Self).map_err(|error| ApiError::invalid(format!("the body is invalid: {error}")))

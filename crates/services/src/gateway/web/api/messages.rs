@@ -1,4 +1,11 @@
-//! Sending, editing, deleting and reacting to messages.
+//! The HTTP API's handlers for sending, forwarding, editing, deleting and reacting to messages.
+//! A handler takes the authenticated `Call`, the parsed query, and the body (`()` if it has none).
+//! A handler that changes a message returns a [`Level`], which says how durable the change is.
+//!
+//! [`Destination`] posts a new message, also for files, polls and Slack's API. It makes retries
+//! safe if the request has an `Idempotency-Key` header. The message's ID is then derived from that
+//! key and the current ten-minute period. A retry looks for a message with such an ID and reuses
+//! the ID, so that the core recognizes the duplicate.
 
 use chatty_core::chat::features::apps::SendAsApp;
 use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
@@ -60,6 +67,7 @@ pub(super) struct Receipt {
 }
 
 impl Receipt {
+    /// Creates the receipt from the core's response. `room` is the conversation's name.
     pub(super) fn new(room: String, sent: &Sent) -> Self {
         let level = match sent.level {
             Level::Replicated => "replicated",
@@ -71,38 +79,57 @@ impl Receipt {
     }
 }
 
-/// Where a message goes, and how a retry is recognized.
+/// Where a new message goes, and how its ID is chosen.
 pub(super) struct Destination {
     pub(super) conversation: Conversation,
+    /// What the message replies to, if anything.
     pub(super) reply: Option<Reply>,
+    /// The request's idempotency key, from which the message's ID is derived.
     pub(super) key: Option<IdempotencyKey>,
-    /// The message's ID, if it has been promised.
+    /// The ID that the message must get, because the client has already been told it, as in Slack's
+    /// uploads. It is ignored if there is a `key`.
     pub(super) id: Option<Mid>,
 }
 
 impl Destination {
+    /// Looks up the destination of a request: the conversation in its path, and the message
+    /// `reply_to` if there is one. `reply_to_author` is needed only if several authors used that
+    /// ID.
     pub(super) async fn of(
         call: &mut Call,
         reply_to: Option<MessageId>,
-        author: Option<Account>,
+        reply_to_author: Option<Account>,
     ) -> Result<Self, ApiError> {
         let key = idempotency_key(call)?;
         let conversation = call.conversation().await?;
         let mut reply = None;
         if let Some(mid) = reply_to {
-            let (parent, message) = call.find_message(&conversation, mid, author).await?;
-            reply = Some(Reply::to(parent.into(), message.event.details().reply));
+            let (parent, parent_entry) =
+                call.find_message(&conversation, mid, reply_to_author).await?;
+            // If the parent is itself a reply, the new message joins the parent's thread.
+            reply = Some(Reply::to(parent.into(), parent_entry.event.details().reply));
         }
         Ok(Self { conversation, reply, key, id: None })
     }
 
-    /// The ID that an earlier attempt used, or else a new one.
-    async fn mid(&self, call: &mut Call) -> Result<Mid, ApiError> {
-        let Some(key) = self.key else { return Ok(self.id.map_or_else(|| call.new_mid(), Ok)?) };
+    /// Returns the ID for the message. With an idempotency key, that is the ID of an earlier
+    /// attempt if there was one.
+    async fn choose_mid(&self, call: &mut Call) -> Result<Mid, ApiError> {
+        let Some(key) = self.key else {
+            return match self.id {
+                Some(promised) => Ok(promised),
+                None => Ok(call.new_mid()?),
+            };
+        };
+
+        // Look for a message under each ID that an earlier attempt may have used.
         let now_ms = call.now_ms();
         let candidates = key.candidates(now_ms).map(|mid| MessageRef::new(call.account(), mid));
         let items =
             call.select_items(&self.conversation, Selection::These(candidates.into())).await?;
+
+        // A deleted message is reported by an update instead of in the page. Its ID is reused too,
+        // so that a retry doesn't post it again.
         let deleted = ReadMessages::extra_among(&items).map(|update| update.message.mid);
         let existing =
             response_to::<ReadMessages>(&items)?.lines.first().map(|message| message.event.mid);
@@ -116,17 +143,18 @@ impl Destination {
         text: &str,
         extras: &Extras,
     ) -> Result<Sent, ApiError> {
-        let mid = self.mid(call).await?;
-        let mut sent = self.post_as(call, mid, text, extras).await;
-        if self.key.is_some()
-            && sent.as_ref().is_err_and(|error| error.cause == ErrorReason::Expired)
-        {
-            // The room retains less than the age of a key's ID. A duplicate is better than a loss.
+        let mid = self.choose_mid(call).await?;
+        let mut response = self.post_as(call, mid, text, extras).await;
+
+        let is_expired = response.as_ref().is_err_and(|error| error.cause == ErrorReason::Expired);
+        if self.key.is_some() && is_expired {
+            // The time in a derived ID can be minutes ago, and this room keeps its messages for
+            // less than that. Use a new ID, because a duplicate is better than a lost message.
             let mid = call.new_mid()?;
-            sent = self.post_as(call, mid, text, extras).await;
+            response = self.post_as(call, mid, text, extras).await;
         }
 
-        match sent.map(|mut items| items.pop()) {
+        match response.map(|mut items| items.pop()) {
             Ok(Some(Item::Sent(sent))) => Ok(sent),
             Ok(_) => Err(ApiError::unexpected()),
             Err(Rejection { cause: ErrorReason::Conflict, .. }) if self.key.is_some() => {
@@ -136,6 +164,8 @@ impl Destination {
         }
     }
 
+    /// Sends the message with the ID `mid`, in the simplest kind of request that can carry its
+    /// `extras`. Returns the items that answer the request.
     async fn post_as(
         &self,
         call: &mut Call,
@@ -145,6 +175,7 @@ impl Destination {
     ) -> Result<Vec<Item>, Rejection> {
         let to = self.conversation.target.clone();
         let text = text.to_owned();
+        // Only an app's request can carry buttons and blocks.
         if !extras.buttons.is_empty() || extras.layout.is_some() {
             let mut message = SendAsApp::new(
                 to,
@@ -157,14 +188,18 @@ impl Destination {
             return call.feature_as(mid, message).await;
         }
 
+        // A text that has the form of a poll or a forward needs a *mark*, which records whether it
+        // is meant as one. Unless the caller has set a kind, it is meant as plain text.
         let extras = extras.clone().of_kind(extras.kind.unwrap_or_default());
-        let is_marked = extras.mark_for(&text).is_some();
+        let needs_mark = extras.mark_for(&text).is_some();
+        let is_urgent_or_thread_only = extras.needs_activity();
+
         call.request(|request| {
             let send = Send { request, to, mid, text, level: Level::Replicated };
+            if is_urgent_or_thread_only || needs_mark {
+                return SendMessage::request(send, extras.clone());
+            }
             match (&extras.file, extras.reply) {
-                _ if extras.needs_activity() || is_marked => {
-                    SendMessage::request(send, extras.clone())
-                }
                 (Some(file), reply) => SendFile::request(send, reply, (**file).clone()),
                 (None, Some(reply)) => SendReply::request(send, reply),
                 (None, None) => Request::Send(send),
@@ -174,12 +209,14 @@ impl Destination {
     }
 }
 
+/// The error for an idempotency key that was already used for a different message.
 pub(super) fn reused_key() -> ApiError {
     let reason =
         "that Idempotency-Key was used for a different message; use a new key for each one";
     ApiError::because(ErrorReason::Conflict, reason)
 }
 
+/// Reads and checks the `Idempotency-Key` header. Returns `None` if the request has none.
 fn idempotency_key(call: &Call) -> Result<Option<IdempotencyKey>, ApiError> {
     let Some(key) = call.head.headers.get(IDEMPOTENCY_KEY.name) else { return Ok(None) };
     let key = key.as_bytes();
@@ -193,18 +230,19 @@ fn idempotency_key(call: &Call) -> Result<Option<IdempotencyKey>, ApiError> {
     Ok(Some(IdempotencyKey::new(call.account(), key)))
 }
 
+/// Handles `POST /rooms/{room}/messages`.
 pub(super) async fn send(
     mut call: Call,
     _: NoQuery,
     Json(message): Json<NewMessage>,
 ) -> Result<Json<Receipt>, ApiError> {
     check_text(&message.text).map_err(ApiError::invalid)?;
-    let to = Destination::of(&mut call, message.reply_to, message.reply_to_author).await?;
-    let mut extras = Extras::new(to.reply, None);
+    let destination = Destination::of(&mut call, message.reply_to, message.reply_to_author).await?;
+    let mut extras = Extras::new(destination.reply, None);
     extras.is_thread_only = message.thread_only;
     extras.is_urgent = message.urgent;
-    let sent = to.post(&mut call, &message.text, &extras).await?;
-    Ok(Json(Receipt::new(to.conversation.name, &sent)))
+    let sent = destination.post(&mut call, &message.text, &extras).await?;
+    Ok(Json(Receipt::new(destination.conversation.name, &sent)))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -216,26 +254,30 @@ pub(super) struct Forward {
     comment: String,
 }
 
+/// Handles `POST /rooms/{room}/messages/{mid}/forward`. A forward is a new message whose text is
+/// the comment and a link to the original in the web app.
 pub(super) async fn forward(
     mut call: Call,
     query: MessageQuery,
     Json(forward): Json<Forward>,
 ) -> Result<Json<Receipt>, ApiError> {
     let (_, original, _) = call.message(query.author).await?;
-    let address = inspect(&call.gateway, |replica| replica.web_address().map(str::to_owned))
+    let web_address = inspect(&call.gateway, |replica| replica.web_address().map(str::to_owned))
         .await?
         .ok_or_else(ApiError::unexpected)?;
-    let text = forward_text(&forward.comment, &message_link::url(&address, original));
+    let text = forward_text(&forward.comment, &message_link::url(&web_address, original));
     check_text(&text).map_err(ApiError::invalid)?;
 
     let key = idempotency_key(&call)?;
     let conversation = call.find_conversation(&forward.to).await?;
-    let to = Destination { conversation, reply: None, key, id: None };
-    let sent =
-        to.post(&mut call, &text, &Extras::default().of_kind(Kind::Forward(original))).await?;
-    Ok(Json(Receipt::new(to.conversation.name, &sent)))
+    let destination = Destination { conversation, reply: None, key, id: None };
+    let sent = destination
+        .post(&mut call, &text, &Extras::default().of_kind(Kind::Forward(original)))
+        .await?;
+    Ok(Json(Receipt::new(destination.conversation.name, &sent)))
 }
 
+/// Handles `DELETE /rooms/{room}/messages/{mid}/preview`: removes the message's link preview.
 pub(super) async fn remove_preview(
     mut call: Call,
     query: MessageQuery,
@@ -253,6 +295,7 @@ pub(super) struct Edit {
     text: String,
 }
 
+/// Handles `PATCH /rooms/{room}/messages/{mid}`.
 pub(super) async fn edit(
     mut call: Call,
     query: MessageQuery,
@@ -263,11 +306,14 @@ pub(super) async fn edit(
     call.change(EditMessage::new(message, text)).await
 }
 
+/// Handles `DELETE /rooms/{room}/messages/{mid}`.
 pub(super) async fn delete(mut call: Call, query: MessageQuery, (): ()) -> Result<Level, ApiError> {
     let (_, message, _) = call.message(query.author).await?;
     call.change(DeleteMessage::new(message)).await
 }
 
+/// Adds the caller's reaction with the path's `{emoji}` to a message, or removes it if `add` is
+/// false.
 async fn react(mut call: Call, query: MessageQuery, add: bool) -> Result<Level, ApiError> {
     let emoji = call.path_value("emoji");
     let reason = "that is not an emoji; put the emoji itself in the path, percent-encoded";
@@ -276,6 +322,7 @@ async fn react(mut call: Call, query: MessageQuery, add: bool) -> Result<Level, 
     call.change(React::new(message, emoji, add)).await
 }
 
+/// Handles `PUT /rooms/{room}/messages/{mid}/reactions/{emoji}`.
 pub(super) async fn add_reaction(
     call: Call,
     query: MessageQuery,
@@ -284,6 +331,7 @@ pub(super) async fn add_reaction(
     react(call, query, true).await
 }
 
+/// Handles `DELETE /rooms/{room}/messages/{mid}/reactions/{emoji}`.
 pub(super) async fn remove_reaction(
     call: Call,
     query: MessageQuery,

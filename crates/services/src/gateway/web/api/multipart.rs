@@ -1,4 +1,15 @@
-//! Reads an uploaded file: the whole body, or the file in a `multipart/form-data` body (RFC 7578).
+//! Reads an uploaded file from a request's body, piece by piece, for the HTTP API's uploads.
+//!
+//! The file is either the whole body, or the only part of a *form*, which is a
+//! `multipart/form-data` body (RFC 7578). A form with the boundary `XYZ` looks like this:
+//!
+//! ```text
+//! --XYZ
+//! Content-Disposition: form-data; name="file"; filename="notes.txt"
+//!
+//! (the file's bytes)
+//! --XYZ--
+//! ```
 
 use std::time::Duration;
 
@@ -12,17 +23,32 @@ use super::input::RequestBody;
 
 /// How long an upload may send nothing.
 const STALL_LIMIT: Duration = Duration::from_secs(30);
-/// The maximum size of what precedes the file in a form.
+/// How many bytes of a form are awaited before looking for the end of the headers in them.
 const HEAD_BYTES_MAX: usize = 8 << 10;
+/// The empty line between the headers of a form's part and the file.
+const HEAD_END: &str = "\r\n\r\n";
+/// What follows the delimiter after a form's last part.
+const FORM_END: &str = "--";
 
+/// A reader of the file in a request's body.
 pub(super) struct FileBody {
     body: RequestBody,
+    /// The bytes that were read from `body`, but not returned yet.
     buffer: BytesMut,
-    /// What ends the file, in a form.
+    /// What follows the file in a form: a line break, `--` and the boundary. `None` if the body is
+    /// not a form.
     delimiter: Option<String>,
+    /// Whether `body` has been read to its end.
     has_ended: bool,
     /// The name that the form gives the file.
     pub(super) name: Option<String>,
+}
+
+/// Consecutive bytes of the file.
+pub(super) struct Piece {
+    pub(super) bytes: Bytes,
+    /// Whether the file ends with these bytes.
+    pub(super) is_last: bool,
 }
 
 fn malformed() -> ApiError {
@@ -31,13 +57,16 @@ fn malformed() -> ApiError {
     )
 }
 
+/// Returns the index at which `wanted` first occurs in `bytes`.
 fn find(bytes: &[u8], wanted: &str) -> Option<usize> {
     bytes.windows(wanted.len()).position(|window| window == wanted.as_bytes())
 }
 
-/// The value of a header's parameter, which is given with its `=`.
+/// Returns the value of a header's parameter, without any quotes. `name` must be in lower case and
+/// end with `=`, as in `boundary=`.
 fn parameter<'a>(header: &'a str, name: &str) -> Option<&'a str> {
-    let rest = &header[header.to_ascii_lowercase().find(name)? + name.len()..];
+    let name_start = header.to_ascii_lowercase().find(name)?;
+    let rest = &header[name_start + name.len()..];
     match rest.strip_prefix('"') {
         Some(quoted) => quoted.split('"').next(),
         None => rest.split([';', ' ', '\r']).next(),
@@ -45,7 +74,7 @@ fn parameter<'a>(header: &'a str, name: &str) -> Option<&'a str> {
 }
 
 impl FileBody {
-    /// Reads up to the file's first byte.
+    /// Starts reading a body. In a form, this reads the file's name and skips to its first byte.
     pub(super) async fn open(headers: &HeaderMap, body: RequestBody) -> Result<Self, ApiError> {
         let mut this =
             Self { body, buffer: BytesMut::new(), delimiter: None, has_ended: false, name: None };
@@ -55,19 +84,22 @@ impl FileBody {
             return Ok(this);
         }
 
-        this.delimiter =
-            Some(format!("\r\n--{}", parameter(media_type, "boundary=").ok_or_else(malformed)?));
+        let boundary = parameter(media_type, "boundary=").ok_or_else(malformed)?;
+        this.delimiter = Some(format!("\r\n--{boundary}"));
+
+        // Take everything before the file out of the buffer.
         this.fill(HEAD_BYTES_MAX).await?;
-        let head = this.buffer.split_to(find(&this.buffer, "\r\n\r\n").ok_or_else(malformed)?);
-        this.buffer.advance("\r\n\r\n".len());
-        this.name = Some(
-            parameter(&String::from_utf8_lossy(&head), "filename=")
-                .ok_or_else(malformed)?
-                .to_owned(),
-        );
+        let head_length = find(&this.buffer, HEAD_END).ok_or_else(malformed)?;
+        let head = this.buffer.split_to(head_length);
+        this.buffer.advance(HEAD_END.len());
+
+        let head_text = String::from_utf8_lossy(&head);
+        let name = parameter(&head_text, "filename=").ok_or_else(malformed)?;
+        this.name = Some(name.to_owned());
         Ok(this)
     }
 
+    /// Reads until the buffer has at least `length` bytes, or the body has ended.
     async fn fill(&mut self, length: usize) -> Result<(), ApiError> {
         while self.buffer.len() < length && !self.has_ended {
             match self.body.next(Instant::now() + STALL_LIMIT).await? {
@@ -78,18 +110,37 @@ impl FileBody {
         Ok(())
     }
 
-    /// The next `length` bytes of the file or its rest, and whether the file ends with them.
-    pub(super) async fn next(&mut self, length: usize) -> Result<(Bytes, bool), ApiError> {
-        let lookahead = self.delimiter.as_ref().map_or(1, |delimiter| delimiter.len() + "--".len());
-        self.fill(length + lookahead).await?;
-        let end = match &self.delimiter {
-            None => Some(self.buffer.len()).filter(|end| *end <= length),
-            Some(delimiter) => match find(&self.buffer, delimiter).filter(|end| *end <= length) {
-                Some(end) if self.buffer[end + delimiter.len()..].starts_with(b"--") => Some(end),
-                None if self.buffer.len() > length => None,
-                _ => return Err(malformed()),
-            },
+    /// Returns the next `length` bytes of the file. Only the last piece can be shorter.
+    pub(super) async fn next_piece(&mut self, length: usize) -> Result<Piece, ApiError> {
+        // Read far enough beyond the piece to see whether the file ends with it.
+        let lookahead = match &self.delimiter {
+            Some(delimiter) => delimiter.len() + FORM_END.len(),
+            None => 1,
         };
-        Ok((self.buffer.split_to(end.unwrap_or(length)).freeze(), end.is_some()))
+        self.fill(length + lookahead).await?;
+
+        let file_end = self.file_end_within(length)?;
+        let bytes = self.buffer.split_to(file_end.unwrap_or(length)).freeze();
+        Ok(Piece { bytes, is_last: file_end.is_some() })
+    }
+
+    /// Returns the index in the filled buffer at which the file ends, or `None` if the file has
+    /// more than `length` bytes left.
+    fn file_end_within(&self, length: usize) -> Result<Option<usize>, ApiError> {
+        let buffered = self.buffer.len();
+        let Some(delimiter) = &self.delimiter else {
+            return Ok((buffered <= length).then_some(buffered));
+        };
+
+        match find(&self.buffer, delimiter) {
+            Some(end) if end <= length => {
+                let after_delimiter = &self.buffer[end + delimiter.len()..];
+                let is_last_part = after_delimiter.starts_with(FORM_END.as_bytes());
+                if is_last_part { Ok(Some(end)) } else { Err(malformed()) }
+            }
+            _ if buffered > length => Ok(None),
+            // The body has ended without a delimiter.
+            _ => Err(malformed()),
+        }
     }
 }

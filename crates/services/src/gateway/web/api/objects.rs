@@ -1,4 +1,13 @@
-//! Messages and their changes as JSON, with the same keys as in the output of `chatty --json`.
+//! The JSON objects in which the HTTP API returns messages and changes to them. They have the same
+//! keys as in the output of `chatty --json`.
+//!
+//! [`Message`] is a message in its current state, with its edits and reactions applied. [`Change`]
+//! is one edit, deletion or reaction, as the event stream reports it. The other types are parts of
+//! these two.
+//!
+//! The doc comments of these types and their fields appear in the OpenAPI description. In those of
+//! `Message`, "it" is the message, and a flag that is "present if" something holds is left out of
+//! the JSON when it is false.
 
 use std::collections::BTreeMap;
 use std::ops::Not;
@@ -44,11 +53,13 @@ pub(super) struct Message {
     /// The ID of the message that it replies to.
     reply_to: Option<String>,
     reactions: Vec<Reaction>,
+    // The account ID of the author of `reply_to`.
     #[serde(skip_serializing_if = "Option::is_none")]
     reply_to_author: Option<String>,
     /// The ID of the first message of a reply's thread.
     #[serde(skip_serializing_if = "Option::is_none")]
     thread: Option<String>,
+    // The account ID of the author of `thread`.
     #[serde(skip_serializing_if = "Option::is_none")]
     thread_author: Option<String>,
     /// The number of replies in the thread that it starts.
@@ -107,6 +118,7 @@ struct Alert {
     runbook: String,
     /// When it began. It is null if only an acknowledgement ends it.
     started: Option<String>,
+    // When the alert was resolved, if it has been.
     resolved: Option<String>,
     /// The user group that it pages.
     group: String,
@@ -117,6 +129,7 @@ struct Alert {
 }
 
 impl Alert {
+    /// Converts an alert. `reactions` are those to its message, which show who has acknowledged it.
     fn new(content: AlertContent, reactions: &[message::Reaction]) -> Self {
         let state = content.state(reactions).as_str();
         let report = content.report;
@@ -156,6 +169,7 @@ struct Preview {
     description: String,
 }
 
+// A user who must acknowledge an urgent message.
 #[derive(Serialize, JsonSchema)]
 struct Recipient {
     /// Their name at the time.
@@ -167,6 +181,7 @@ struct Recipient {
     waiting: bool,
 }
 
+// The file that is attached to a message. Only an image or a video has a width and a height.
 #[derive(Serialize, JsonSchema)]
 struct File {
     name: String,
@@ -180,6 +195,7 @@ struct File {
     caption: String,
 }
 
+// All reactions to a message with one emoji.
 #[derive(Serialize, JsonSchema)]
 struct Reaction {
     emoji: String,
@@ -188,8 +204,9 @@ struct Reaction {
     nicks: Vec<String>,
 }
 
-fn reactions(all: Vec<message::Reaction>) -> Vec<Reaction> {
-    all.into_iter()
+fn convert_reactions(reactions: Vec<message::Reaction>) -> Vec<Reaction> {
+    reactions
+        .into_iter()
         .map(|reaction| Reaction {
             count: reaction.count(),
             emoji: reaction.emoji,
@@ -203,8 +220,8 @@ impl Message {
     ///
     /// For a direct message, `room` is ignored. The conversation is named after the user with whom
     /// `reader` is talking.
-    pub(super) fn of(message: &Line, room: &str, reader: AccountId) -> Option<Self> {
-        let event = &message.event;
+    pub(super) fn of(entry: &Line, room: &str, reader: AccountId) -> Option<Self> {
+        let event = &entry.event;
         let (room, nick, to, text) = match event.body()? {
             Body::Msg(body) => (room.to_owned(), body.nick, None, body.text),
             Body::Direct(body) => {
@@ -214,6 +231,7 @@ impl Message {
             _ => return None,
         };
 
+        // `attention` says whom the message notifies, and how.
         let details = event.details();
         let recipient = |(account, nick): &(AccountId, String)| Recipient {
             nick: nick.clone(),
@@ -221,11 +239,12 @@ impl Message {
             acknowledged: details.is_acknowledged_by(*account),
             waiting: details.awaits_acknowledgement(*account),
         };
-
         let urgent_for = details.attention.urgent_for.iter().map(recipient).collect();
         let attention = details.attention;
         let reply = details.reply;
-        let state = details.annotations.unwrap_or_default();
+
+        // The annotations are what has happened to the message since: edits, reactions and so on.
+        let annotations = details.annotations.unwrap_or_default();
         let file = details.file.map(|file| File {
             caption: file.caption(&text).to_owned(),
             hash: hex::encode(&file.hash),
@@ -236,8 +255,10 @@ impl Message {
             r#type: file.media_type,
         });
 
+        // The content is the text, parsed according to the message's kind, such as a forward.
         let content = event.content()?;
-        let alert = details.extensions.alert().map(|alert| Alert::new(alert, &state.reactions));
+        let alert =
+            details.extensions.alert().map(|alert| Alert::new(alert, &annotations.reactions));
         let forward = match content {
             Content::Forward { original, comment } => Some(Original {
                 link: message_link::format(original),
@@ -248,8 +269,8 @@ impl Message {
             Content::Text(_) | Content::Poll(_) | Content::Call | Content::Alert { .. } => None,
         };
 
-        let poll = Poll::of(event, &state.notes);
-        let preview = state.notes.preview.map(|page| Preview {
+        let poll = Poll::of(event, &annotations.notes);
+        let preview = annotations.notes.preview.map(|page| Preview {
             link: page.link,
             site: page.site,
             title: page.title,
@@ -261,7 +282,7 @@ impl Message {
         let room_mention = attention
             .room_mention
             .map(|mention| if mention == RoomMention::Here { "here" } else { "channel" });
-        let edited_ms = state.edit.and_then(|edit| edit.edited_ms());
+        let edited_ms = annotations.edit.and_then(|edit| edit.edited_ms());
 
         Some(Self {
             call: content == Content::Call,
@@ -273,7 +294,7 @@ impl Message {
             groups,
             room,
             mid: event.mid.to_string(),
-            key: message.key().to_string(),
+            key: entry.key().to_string(),
             nick,
             to,
             text,
@@ -282,11 +303,11 @@ impl Message {
             account: event.actor.to_string(),
             edited: edited_ms.map(|ms| Timestamp(ms).to_string()),
             reply_to: reply.map(|reply| reply.parent.mid.to_string()),
-            reactions: reactions(state.reactions),
+            reactions: convert_reactions(annotations.reactions),
             reply_to_author: reply.map(|reply| reply.parent.author.to_string()),
             thread: reply.map(|reply| reply.root.mid.to_string()),
             thread_author: reply.map(|reply| reply.root.author.to_string()),
-            replies: Some(state.replies).filter(|replies| *replies > 0),
+            replies: Some(annotations.replies).filter(|replies| *replies > 0),
             file,
             bot: event.actor.is_bot(),
             imported: event.actor.is_imported(),
@@ -329,8 +350,10 @@ pub(super) struct Change {
 impl Change {
     /// Converts an update, or returns `None` if it is not an edit, a deletion or a reaction.
     pub(super) fn of(update: MessageUpdate, room: String) -> Option<Self> {
+        // The cause says who did what. An update without one, such as a new reply count, has
+        // nothing to report.
         let cause = update.cause?;
-        let state = update.annotations;
+        let annotations = update.annotations;
 
         // A deletion has only the fields that all changes share, so the other kinds start from it.
         let deletion = Self {
@@ -350,13 +373,13 @@ impl Change {
         Some(match cause.action {
             MessageAction::Deleted => deletion,
             MessageAction::Edited => {
-                Self { r#type: "edit", text: Some(state.edit?.text), ..deletion }
+                Self { r#type: "edit", text: Some(annotations.edit?.text), ..deletion }
             }
             MessageAction::Reacted { emoji, added } => Self {
                 r#type: "reaction",
                 emoji: Some(emoji),
                 added: Some(added),
-                reactions: Some(reactions(state.reactions)),
+                reactions: Some(convert_reactions(annotations.reactions)),
                 ..deletion
             },
             _ => return None,

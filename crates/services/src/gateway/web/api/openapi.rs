@@ -1,4 +1,8 @@
-//! The OpenAPI description of the HTTP API, generated from the table of routes.
+//! The OpenAPI description of the HTTP API, which is served at `/api/v1/openapi.json`.
+//!
+//! It is generated from the table of routes. Each [`Route`] has functions that describe its query,
+//! its body and its responses. They take a [`SchemaGenerator`], which returns a `$ref` for each
+//! named type and collects the types' definitions. Those become the document's `components`.
 
 use std::sync::LazyLock;
 
@@ -15,16 +19,20 @@ use super::routes::ROUTES;
 /// The description as JSON text.
 pub(super) static DOCUMENT: LazyLock<String> = LazyLock::new(|| document().to_string());
 
+/// Builds the whole description.
 fn document() -> Value {
     let settings = SchemaSettings::draft2020_12()
         .with(|settings| settings.definitions_path = "/components/schemas".into());
-    let mut inputs = settings.clone().for_deserialize().into_generator();
-    let mut outputs = settings.for_serialize().into_generator();
-    let errors = error_responses(&mut outputs);
+    // Requests and responses need separate generators, because a schema depends on the direction.
+    // For example, a field with a default is optional only when it is deserialized.
+    let mut request_schemas = settings.clone().for_deserialize().into_generator();
+    let mut response_schemas = settings.for_serialize().into_generator();
+    let errors = error_responses(&mut response_schemas);
 
     let mut paths = json!({});
     for route in ROUTES.iter() {
-        let mut responses = (route.responses)(&mut outputs);
+        // Every route can also return each of the shared errors.
+        let mut responses = (route.responses)(&mut response_schemas);
         for status in errors.keys() {
             responses[status] = json!({"$ref": format!("#/components/responses/{status}")});
         }
@@ -32,22 +40,24 @@ fn document() -> Value {
         let mut operation = json!({
             "operationId": route.id,
             "summary": route.summary,
-            "parameters": parameters(route, &mut inputs),
+            "parameters": parameters(route, &mut request_schemas),
             "responses": responses,
         });
-        if let Some(content) = (route.request_body)(&mut inputs) {
+        if let Some(content) = (route.request_body)(&mut request_schemas) {
             operation["requestBody"] = content;
         }
         paths[route.path][route.method.as_str().to_ascii_lowercase()] = operation;
     }
 
-    let mut schemas = inputs.take_definitions(true);
-    for (name, schema) in outputs.take_definitions(true) {
+    // Merge the definitions that the two generators have collected.
+    let apply_transforms = true;
+    let mut schemas = request_schemas.take_definitions(apply_transforms);
+    for (name, schema) in response_schemas.take_definitions(apply_transforms) {
         debug_assert!(!schemas.contains_key(&name), "a request and a response are called {name}");
         schemas.insert(name, schema);
     }
 
-    let token =
+    let token_scheme =
         json!({"type": "http", "scheme": "bearer", "description": "From `chatty token create`."});
     json!({
         "openapi": "3.1.0",
@@ -59,13 +69,18 @@ fn document() -> Value {
         "servers": [{"url": BASE}],
         "security": [{"token": []}],
         "paths": paths,
-        "components": {"schemas": schemas, "responses": errors, "securitySchemes": {"token": token}},
+        "components": {
+            "schemas": schemas,
+            "responses": errors,
+            "securitySchemes": {"token": token_scheme},
+        },
     })
 }
 
 /// Describes the error responses that all routes share, by status code.
-fn error_responses(outputs: &mut SchemaGenerator) -> Map<String, Value> {
-    let content = json!({"application/json": {"schema": outputs.subschema_for::<ApiError>()}});
+fn error_responses(response_schemas: &mut SchemaGenerator) -> Map<String, Value> {
+    let content =
+        json!({"application/json": {"schema": response_schemas.subschema_for::<ApiError>()}});
     let mut errors = Map::new();
     for (status, description) in error::STATUSES {
         let mut response = json!({"description": description, "content": content});
@@ -95,6 +110,7 @@ fn parameters(route: &Route, generator: &mut SchemaGenerator) -> Vec<Value> {
         }));
     }
 
+    // The query's schema is that of a struct. Each of its properties becomes a parameter.
     let query = (route.query)(generator).to_value();
     for (name, schema) in query["properties"].as_object().into_iter().flatten() {
         let mut schema = schema.clone();
@@ -104,6 +120,7 @@ fn parameters(route: &Route, generator: &mut SchemaGenerator) -> Vec<Value> {
             schema["type"] = kind;
         }
 
+        // OpenAPI has the description beside the schema, so move it out.
         let description = schema.as_object_mut().and_then(|schema| schema.remove("description"));
         let is_required =
             query["required"].as_array().is_some_and(|names| names.contains(&json!(name)));
@@ -148,6 +165,8 @@ mod tests {
                 assert!(is_described && parameter["schema"]["type"].is_string(), "{parameter}");
             }
         }
+
+        // Each reference is `#` and a JSON pointer into the document.
         for rest in DOCUMENT.split(r##""$ref":"#"##).skip(1) {
             let (pointer, _) = rest.split_once('"').unwrap();
             assert!(document.pointer(pointer).is_some(), "{pointer}");

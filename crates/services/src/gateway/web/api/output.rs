@@ -1,4 +1,10 @@
-//! Successful responses.
+//! Turns the successful result of an HTTP API handler into a response.
+//!
+//! A handler returns a type that implements [`Output`]: `()` for no content, a [`Level`] after a
+//! change, or [`Json`] for an object. Downloads and the event stream have their own types.
+//!
+//! Because those two are sent bit by bit, every response is a [`StreamedResponse`]. [`streamed`]
+//! converts a response that is already in memory to that type.
 
 use chatty_core::session::Level;
 use hyper::StatusCode;
@@ -13,7 +19,8 @@ use crate::gateway::web::files::{StreamedResponse, streamed};
 
 /// What a handler returns.
 pub(super) trait Output: 'static {
-    /// Its OpenAPI responses, by status.
+    /// Returns this type's `responses` for the OpenAPI description: a JSON object with one entry
+    /// for each status.
     fn describe(generator: &mut SchemaGenerator) -> Value;
 
     fn into_response(self) -> StreamedResponse;
@@ -30,14 +37,15 @@ impl Output for () {
     }
 }
 
-/// A change, and how durable it is.
+/// A successful change. The response has no content, and its `Chatty-Level` header says whether the
+/// change is replicated or only stored.
 impl Output for Level {
     fn describe(_: &mut SchemaGenerator) -> Value {
-        let level = json!({
+        let header = json!({
             "description": "`stored` if the change is on one server only.",
             "schema": {"type": "string", "enum": ["stored", "replicated"]},
         });
-        json!({"204": {"description": "Done.", "headers": {"Chatty-Level": level}}})
+        json!({"204": {"description": "Done.", "headers": {"Chatty-Level": header}}})
     }
 
     fn into_response(self) -> StreamedResponse {
@@ -59,6 +67,7 @@ impl<T: Serialize + JsonSchema + 'static> Output for Json<T> {
     }
 }
 
+/// Creates a response with status 200, whose body is `value` as one line of JSON.
 pub(super) fn json_response(value: &impl Serialize) -> StreamedResponse {
     streamed(assets::json(serde_json::to_string(value).unwrap_or_default() + "\n"))
 }
