@@ -1,14 +1,21 @@
-//! What a running chatty server does beside its message path, which is in [`chatty_runtime`].
+//! Everything that a running chatty server does apart from its message path, which is in
+//! [`chatty_runtime`].
 //!
-//! `run` starts and stops all parts of a server, as its [`config`] describes them. `gateway` serves
-//! the web app, the HTTP API and IRC. The operator's commands arrive through [`control`] and are
-//! executed by `operator`. New servers join through `enrolment`, and [`init`] creates the folders of
-//! a cluster with a fixed list. `search` indexes the events that a `follower` reads. `push` sends
-//! Web Push notifications, and `sso` talks to the single sign-on provider.
+//! - **Setting up.** [`init`] creates the folders of a cluster whose servers are a fixed list in
+//!   their configuration. In a cluster with a roster, new servers join through `enrolment`.
+//!   [`identity`] loads a server's certificate and keys.
+//! - **Running.** `run` starts and stops all parts of a server, as its [`config`] describes them.
+//!   `monitoring` looks for problems, and `logging` writes the log.
+//! - **Serving users.** `gateway` serves the web app, the HTTP API and IRC. `push` and `email` send
+//!   notifications, and `sso` talks to the single sign-on provider. `search` indexes the stored
+//!   events, which it reads through `follower`.
+//! - **Operating.** The operator's commands arrive through [`control`], and `operator` executes
+//!   them. `backup`, `import` and `export` copy data into and out of the cluster.
 //!
-//! The stable paths of this crate's public items are in `chatty-server`.
+//! Other programs should use this crate's public items through the `chatty-server` crate, which
+//! re-exports them under stable paths.
 
-// Use the `console` module instead: it does not panic when its output is closed.
+// `println!` and `eprintln!` panic when their output is closed. Use `system::console` instead.
 #![warn(clippy::print_stdout, clippy::print_stderr)]
 
 pub mod run;

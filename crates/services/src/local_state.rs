@@ -1,4 +1,15 @@
-//! What a server leaves in its data folder for the commands on its machine. `chatty` reads the placement and the problem too.
+//! Three small JSON files in a server's data folder, which the commands on its machine can read
+//! even while the server is stopped.
+//!
+//! - The [`Placement`] has the server's addresses and site.
+//! - [`FormerServers`] lists the servers that were left behind when this one was restored or
+//!   recovered, or joined another cluster.
+//! - The problem file says why the server isn't serving. See [`set_problem`].
+//!
+//! The client, `chatty`, also reads the placement and the problem.
+//!
+//! A *disk* is the ID of a server's data folder, by which the roster identifies a member. A *view*
+//! is a roster together with its members' current addresses and sites.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -21,22 +32,28 @@ use crate::config::Config;
 pub(crate) const PLACEMENT_FILE: &str = "placement.json";
 const PROBLEM_FILE: &str = "problem.json";
 const FORMER_FILE: &str = "former-servers.json";
-/// The most former addresses that are watched.
+/// How many addresses [`FormerServers::add`] collects at most.
 const ADDRESSES_MAX: usize = 256;
 
-/// Where a server is. It outlasts the roster that said so.
+/// A server's addresses and site. They are saved apart from the roster, so that they are still
+/// known when the server has to join again.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Placement {
+    /// The `host:port` at which the other servers reach this one.
     pub address: String,
+    /// The `host:port` for clients, if it differs from `address`.
     pub client_address: Option<String>,
+    /// The server's site, or `None` for the main site.
     pub site: Option<Site>,
-    /// The cluster's URL for this machine, from which the server's own address may not work.
+    /// The cluster's URL for clients on the server's own machine, from where `address` may not
+    /// work. It is empty if it is unknown.
     #[serde(default)]
     url: String,
 }
 
 impl Placement {
-    /// That of a member.
+    /// The placement of the member with this disk, without a URL. Returns `None` if the roster has
+    /// no such member.
     pub fn in_view(view: &ClusterView, disk: ServerId) -> Option<Self> {
         let member = view.roster.member(disk)?;
         let address = view.address(member);
@@ -49,61 +66,77 @@ impl Placement {
         })
     }
 
-    /// That of a running server.
+    /// The placement of the running server, including the URL. Returns `None` if its disk is not in
+    /// the roster.
     pub(crate) fn of(
         config: &Config,
         view: &ClusterView,
         disk: ServerId,
         authority: Fingerprint,
     ) -> Option<Self> {
-        let ip = Some(config.listen.ip()).filter(|ip| !ip.is_unspecified());
-        let own =
-            SocketAddr::new(ip.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST)), config.listen.port());
+        // A server that listens on all interfaces is reached through the loopback address.
+        let listen_ip = config.listen.ip();
+        let local_ip =
+            if listen_ip.is_unspecified() { IpAddr::V4(Ipv4Addr::LOCALHOST) } else { listen_ip };
+        let local_address = SocketAddr::new(local_ip, config.listen.port());
+
+        // The URL lists this server first, and then the others at its site.
         let members = Members::of(config.name.clone(), view);
-        let peers = members.others().filter(|server| !members.is_remote(&server.name));
-        let addresses: Vec<_> =
-            [own.to_string()].into_iter().chain(peers.map(|peer| peer.addr.clone())).collect();
+        let peers_at_site = members.others().filter(|server| !members.is_remote(&server.name));
+        let mut addresses = vec![local_address.to_string()];
+        addresses.extend(peers_at_site.map(|peer| peer.addr.clone()));
+
         let url = format!("chatty://{}/#{authority}", addresses.join(","));
         Some(Self { url, ..Self::in_view(view, disk)? })
     }
 
-    /// The last one that the server in this folder had.
+    /// Reads the placement that the server last saved in its data folder. Returns `None` if the
+    /// file is missing or unusable.
     pub fn read(data: &Path) -> Option<Self> {
-        StateFile::open(data, PLACEMENT_FILE).1
+        let (_file, placement) = StateFile::open::<Self>(data, PLACEMENT_FILE);
+        placement
     }
 }
 
-/// What this server remembers of the clusters that it comes from.
+/// What this server remembers of the clusters that it was in before a restore, a recovery or a
+/// join. Their servers may still be running, in which case the chat has split.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct FormerServers {
-    /// Those that no member has had since.
+    /// The addresses of former servers, unless a member has had the address since. This server
+    /// keeps contacting them, to find out whether the old cluster still runs.
     pub addresses: BTreeSet<String>,
-    /// The servers that serve a site and have not joined since, each with its site and address.
+    /// The servers at sites without a vote that a restore left out, and that have not joined since.
+    /// The key is the server's name, and the value is its site's name and its address.
     pub at_sites: BTreeMap<ServerName, (ServerName, String)>,
     /// The servers that have not joined since the keys were replaced, with their addresses.
     #[serde(default)]
     pub with_old_keys: BTreeMap<ServerName, String>,
     /// The disk whose backup this server was restored from.
     pub own_disk: Option<ServerId>,
-    /// The site that it was at.
+    /// The site of `own_disk`, unless that was the main site.
     pub own_site: Option<Site>,
-    /// The secret behind a restored site's new disk ID.
+    /// The secret from which this server's new disk ID was derived, if it was restored at a site
+    /// without a vote. It presents the secret when it asks the cluster to let it replace
+    /// `own_disk`.
     pub proof: Option<Secret>,
 }
 
 impl FormerServers {
+    /// Reads the file in a data folder. If it is missing or unusable, there are no former servers.
     pub fn read(data: &Path) -> Self {
-        StateFile::open(data, FORMER_FILE).1.unwrap_or_default()
+        let (_file, former) = StateFile::open::<Self>(data, FORMER_FILE);
+        former.unwrap_or_default()
     }
 
+    /// Writes the file in a data folder. It belongs to the folder's owner, even if root writes it.
     pub fn write(&self, data: &Path) -> Result<(), FileError> {
         let text = serde_json::to_string_pretty(self).unwrap_or_default();
         as_owner_of(data, || files::write(&data.join(FORMER_FILE), &text, Readable::ByOwner))
     }
 
-    /// Adds those members of a view that are left behind.
-    pub fn add(&mut self, view: &ClusterView, is_left: impl Fn(&ServerName) -> bool) {
-        for member in view.roster.members.iter().filter(|member| is_left(&member.name)) {
+    /// Adds the addresses of those members of `view` for which `is_left_behind` is true.
+    pub fn add(&mut self, view: &ClusterView, is_left_behind: impl Fn(&ServerName) -> bool) {
+        for member in view.roster.members.iter().filter(|member| is_left_behind(&member.name)) {
             if self.addresses.len() >= ADDRESSES_MAX {
                 self.addresses.pop_first();
             }
@@ -111,15 +144,20 @@ impl FormerServers {
         }
     }
 
-    /// Drops the servers that are members again.
+    /// Forgets the former servers that are members of `view`, and so have joined again.
     pub(crate) fn forget_members(&mut self, view: &ClusterView) {
         for member in &view.roster.members {
-            self.addresses.remove(view.address(member));
-            self.with_old_keys.retain(|_, address| address != view.address(member));
-            // A new server may have taken its name.
+            let member_address = view.address(member);
+            self.addresses.remove(member_address);
+            self.with_old_keys.retain(|_, address| address != member_address);
+
+            // A name alone proves nothing, because a new server may have taken it. The member must
+            // also be at the former server's site.
             self.at_sites.retain(|name, (site, address)| {
-                view.site_name(member.disk).as_ref() != Some(site)
-                    || (*name != member.name && address != view.address(member))
+                let is_same_site = view.site_name(member.disk).as_ref() == Some(&*site);
+                let has_joined =
+                    is_same_site && (*name == member.name || address == member_address);
+                !has_joined
             });
         }
     }

@@ -1,4 +1,15 @@
 //! Loads the files that identify a server, and checks them against its configuration.
+//!
+//! There are four files: the server's certificate, its private key, the certificate of the
+//! *authority*, and the *token key*. The authority is the cluster's own certificate authority. The
+//! token key is a secret that all servers share, and with which they sign session tokens.
+//!
+//! The token key's file has the following form. Older versions wrote no first line.
+//!
+//! ```text
+//! cluster <the cluster's ID>
+//! <the key, as 64 hexadecimal digits>
+//! ```
 
 use std::path::PathBuf;
 
@@ -21,22 +32,22 @@ pub struct ServerCredentials {
     pub identity: Identity,
     /// The certificate's validity period.
     pub validity: Validity,
-    /// The certificate and its key.
+    /// The certificate and its private key, as PEM text.
     pub credentials: Credentials,
     /// The authority's certificate.
     pub authority_pem: String,
-    /// The key of the session tokens.
+    /// The key that signs session tokens.
     pub token_key: TokenKey,
-    /// The cluster of that key, or `None` if an older version wrote the file.
+    /// The cluster that the token key's file names, or `None` if an older version wrote the file.
     pub token_key_of: Option<ClusterId>,
-    /// The secret for QUIC stateless resets, which end an earlier process's connections
-    /// immediately. It is specific to the server name.
+    /// The secret for QUIC stateless resets, with which a restarted server immediately ends the
+    /// connections of its previous process. Each server name has a different secret.
     pub reset_secret: [u8; 32],
     /// The cluster-wide secret that signs links to the `/live` dashboard.
     pub live_secret: [u8; 32],
 }
 
-/// Why the files cannot be used. Nothing was touched.
+/// Why a server's files cannot be used. None of them was changed.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadCredentialsError {
     /// A file is missing or unreadable.
@@ -85,45 +96,53 @@ pub enum LoadCredentialsError {
     },
 }
 
-/// Reads the files of a server. Whether the authority signed the certificate and whether the key
-/// belongs to it is checked by [`chatty_net::Endpoint::server`].
+/// Reads a server's certificates and keys, and derives its secrets from the token key.
+///
+/// This does not check that the authority signed the certificate, or that the private key belongs
+/// to the certificate. [`chatty_net::Endpoint::server`] checks both.
 ///
 /// # Errors
 /// See [`LoadCredentialsError`].
 pub fn load(config: &Config) -> Result<ServerCredentials, LoadCredentialsError> {
-    // A server that holds the authority's key has its certificate in the data folder. After
-    // `adopt`, its configuration still names the earlier certificate, which expires.
-    let is_adopted = authority::key_file(&config.data).exists();
-    let file = if is_adopted {
+    // A server that holds the authority's key has its current certificate in the data folder. If
+    // it got that key from `chatty-server adopt`, its configuration still names an earlier
+    // certificate, which expires.
+    let has_authority_key = authority::key_file(&config.data).exists();
+    let cert_file = if has_authority_key {
         authority::certificate_file(&config.data)
     } else {
         config.certificate.clone()
     };
 
-    let cert_pem = files::read(&file)?;
+    let cert_pem = files::read(&cert_file)?;
     let key_pem = files::read(&config.key)?;
     let authority_pem = files::read(&config.authority)?;
     let (identity, validity) = identity_of(&cert_pem)
-        .map_err(|source| LoadCredentialsError::Certificate { file: file.clone(), source })?;
+        .map_err(|source| LoadCredentialsError::Certificate { file: cert_file.clone(), source })?;
+
+    // `slot` is the server name in the certificate.
     if identity.slot != config.name {
-        let of = identity.slot;
-        let name = config.name.clone();
-        return Err(LoadCredentialsError::OtherServerName { file, of, name });
+        return Err(LoadCredentialsError::OtherServerName {
+            file: cert_file,
+            of: identity.slot,
+            name: config.name.clone(),
+        });
     }
 
-    let text = files::read(&config.token_key)?;
-    let (token_key_of, token_key) = parse_token_key(&text)
+    let token_file_text = files::read(&config.token_key)?;
+    let (token_key_of, token_key) = parse_token_key(&token_file_text)
         .ok_or_else(|| LoadCredentialsError::TokenKey { file: config.token_key.clone() })?;
 
-    // Not derived from the server's own key, which changes when its data is lost. Even then, the
-    // new process must be able to reset the old one's connections.
-    let material = format!("{text}\n{}", identity.slot);
+    // The reset secret is not derived from the server's private key, which changes when its data is
+    // lost. Even then, the new process must be able to reset the old one's connections.
+    let material = format!("{token_file_text}\n{}", identity.slot);
     let reset_secret =
         blake3::derive_key("chatty 1 stateless reset of a slot", material.as_bytes());
 
-    // Use only the key, which comes last, because older files lack the cluster's line before it.
-    let key_text = text.split_whitespace().next_back().unwrap_or_default();
-    let live_secret = blake3::derive_key("chatty 1 links to the live page", key_text.as_bytes());
+    // All servers must derive the same live secret, but older files lack the cluster's line. So
+    // use only the key, which is the file's last word.
+    let hex_key = token_file_text.split_whitespace().next_back().unwrap_or_default();
+    let live_secret = blake3::derive_key("chatty 1 links to the live page", hex_key.as_bytes());
 
     let credentials = Credentials { cert_pem, key_pem };
     Ok(ServerCredentials {
@@ -147,17 +166,17 @@ impl ServerCredentials {
     /// [`LoadCredentialsError::OtherTokenKey`].
     pub(crate) fn check_token_key(&self, config: &Config) -> Result<(), LoadCredentialsError> {
         let cluster = self.identity.cluster;
-        if let Some(of) = self.token_key_of
-            && of != cluster
+        if let Some(key_cluster) = self.token_key_of
+            && key_cluster != cluster
         {
             let file = config.token_key.clone();
-            return Err(LoadCredentialsError::OtherTokenKey { file, of, cluster });
+            return Err(LoadCredentialsError::OtherTokenKey { file, of: key_cluster, cluster });
         }
         Ok(())
     }
 }
 
-/// Reads the identity from a certificate without verifying it.
+/// Reads the identity and the validity period from a certificate, without verifying it.
 #[doc(hidden)]
 pub fn identity_of(pem: &str) -> Result<(Identity, Validity), CredentialsError> {
     let leaf =
@@ -165,27 +184,28 @@ pub fn identity_of(pem: &str) -> Result<(Identity, Validity), CredentialsError> 
     Ok(Identity::from_certificate(&leaf)?)
 }
 
-/// Formats a token key file: the cluster, then the key. Older versions wrote no first line, so a
-/// file without it may belong to any cluster.
+/// Formats a token key file: a line that names the cluster, then the key.
 #[doc(hidden)]
 pub fn token_key_text(cluster: ClusterId, hex_key: &str) -> String {
-    format!("{TOKEN_KEY_OF}{cluster}\n{hex_key}\n")
+    format!("{CLUSTER_LINE_PREFIX}{cluster}\n{hex_key}\n")
 }
 
 /// The start of the line that names the cluster in a token key file.
-const TOKEN_KEY_OF: &str = "cluster ";
+const CLUSTER_LINE_PREFIX: &str = "cluster ";
 
-/// Parses a token key file into its cluster and key.
+/// Parses a token key file into its cluster and key. Returns `None` if the file is malformed.
+///
+/// The cluster is `None` if the file doesn't name one. Such a key may belong to any cluster.
 pub fn parse_token_key(text: &str) -> Option<(Option<ClusterId>, TokenKey)> {
     let text = text.trim();
-    let (cluster, text) = match text.strip_prefix(TOKEN_KEY_OF) {
+    let (cluster, hex_key) = match text.strip_prefix(CLUSTER_LINE_PREFIX) {
         Some(rest) => {
-            let (cluster, key) = rest.split_once('\n')?;
-            (Some(cluster.trim().parse().ok()?), key.trim())
+            let (cluster_id, key_line) = rest.split_once('\n')?;
+            (Some(cluster_id.trim().parse().ok()?), key_line.trim())
         }
         None => (None, text),
     };
-    let key = hex::decode(text)?.try_into().ok()?;
+    let key = hex::decode(hex_key)?.try_into().ok()?;
     Some((cluster, TokenKey::new(key)))
 }
 
@@ -198,10 +218,15 @@ mod tests {
         let key = parse_token_key(&format!("{}ff\n", "01".repeat(31)));
         let mut bytes = [1; 32];
         bytes[31] = 255;
-        assert_eq!(key, Some((None, TokenKey::new(bytes))), "as older versions wrote it");
-        assert_eq!(parse_token_key(&format!("{}FF", "01".repeat(31))), key, "in capitals");
-        let lengths = [0, 62, 63, 66].map(|length| "0".repeat(length));
-        for bad in lengths.into_iter().chain(["g".repeat(64), format!("+{}", "0".repeat(63))]) {
+        assert_eq!(key, Some((None, TokenKey::new(bytes))), "the cluster line is optional");
+        assert_eq!(
+            parse_token_key(&format!("{}FF", "01".repeat(31))),
+            key,
+            "upper case is accepted"
+        );
+        let wrong_lengths = [0, 62, 63, 66].map(|length| "0".repeat(length));
+        for bad in wrong_lengths.into_iter().chain(["g".repeat(64), format!("+{}", "0".repeat(63))])
+        {
             assert_eq!(parse_token_key(&bad), None);
             assert_eq!(parse_token_key(&token_key_text(ClusterId::new(1), &bad)), None);
         }
