@@ -1,8 +1,15 @@
-//! The server's side of an import from another chat system.
+//! Executes an import from another chat system in the running server.
 //!
-//! The import command sends users, rooms, messages and files as [`Request`]s over a Unix socket.
-//! Most requests become steps that run in the replica's task. A step is retried for as long as it
-//! is blocked, so the import proceeds at the pace of the slowest linked server.
+//! The command `chatty-server import` sends users, rooms, messages and files as [`Request`]s over a
+//! Unix socket. A [`Session`] executes them one at a time. In a *dry run*, it only reports what it
+//! would do.
+//!
+//! Most of the work is done by the *replica*, the server's state machine, which runs in another
+//! task. A *step* is a closure that [`Session::run_step`] runs there. A step that is blocked, for
+//! example because a disk is behind, is repeated until it succeeds. So the import proceeds at the
+//! pace of the slowest linked server. Reads of the database run on blocking threads instead.
+//!
+//! An [`Identity`] identifies a message here, and also that message's file.
 
 use std::collections::{HashMap, VecDeque};
 use std::io;
@@ -32,44 +39,53 @@ use crate::search::{SearchIndex, UNINDEXED_MAX};
 
 /// How often a blocked step is tried again.
 const RETRY_INTERVAL: Duration = Duration::from_millis(4);
-/// How often the server reports what it waits for. This also detects that the command has exited.
+/// How often the server tells the command what it is waiting for. Sending that report also detects
+/// that the command has exited.
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// How long an import waits for a majority of the servers.
 const QUORUM_LIMIT: Duration = Duration::from_secs(10);
 /// How long an import waits for a search index that makes no progress.
 const INDEX_STALL_LIMIT: Duration = Duration::from_secs(30);
-/// How many files are checked in one call to the replica.
+/// How many files one step checks for being replicated.
 const FILES_PER_CHECK: usize = 64;
-/// How many parts of files are being written at once.
+/// How many parts of files may still be being written when the next request is read.
 const PARTS_IN_FLIGHT_MAX: usize = 4;
 /// How many stored messages are read for one response.
 const MESSAGES_PER_PAGE: usize = 8192;
+/// An import finishes once the search index lacks at most this many events. That is well below the
+/// number of unindexed events that a search reads.
+const INDEX_LAG_MAX: u64 = UNINDEXED_MAX / 4;
 
 /// What imports need from the rest of the server.
 #[derive(Clone)]
 pub(crate) struct ImportService {
+    /// The queue through which steps reach the replica.
     pub(crate) inbox: InboxSender,
     pub(crate) store: FjallReader,
     pub(crate) files: Files,
     pub(crate) search: SearchIndex,
 }
 
-/// The part of an import's state that calls to the replica use.
+/// The part of a session's state that its steps use in the replica's task.
 #[derive(Default)]
-struct ImportState {
+struct StepState {
+    /// The name of the other chat. The IDs of imported users and rooms are derived from it.
     source: String,
     /// The log that imported messages are written to, or `None` in a dry run.
     log: Option<ImportLog>,
+    /// What a dry run would have written so far.
     preview: ImportPreview,
-    /// The files that are not known to be replicated. The cluster's limit on files bounds them.
-    files: VecDeque<Identity>,
+    /// The imported files that are not known to be replicated yet. The cluster's limit on the
+    /// number of files bounds this queue.
+    unreplicated_files: VecDeque<Identity>,
 }
 
 /// Why a step can't be taken yet, or at all.
 enum Obstacle {
+    /// The step has to wait for a disk or for other servers, or it is refused permanently.
     Blocked(ImportBlocked),
-    /// The step has to wait. The text says for what, and is reported to the command.
-    Other(String),
+    /// The step has to wait for something else. The text says for what, and is sent to the command.
+    WaitingFor(String),
 }
 
 impl From<ImportBlocked> for Obstacle {
@@ -81,7 +97,7 @@ impl From<ImportBlocked> for Obstacle {
 impl From<ImportError> for Obstacle {
     fn from(error: ImportError) -> Self {
         match error {
-            ImportError::Busy => Self::Other("the servers to store the rooms".into()),
+            ImportError::Busy => Self::WaitingFor("the servers to store the rooms".into()),
             ImportError::Refused(reason) => Self::Blocked(ImportBlocked::Refused(reason)),
         }
     }
@@ -91,16 +107,19 @@ impl From<ImportError> for Obstacle {
 struct Session<'a> {
     service: &'a ImportService,
     stream: &'a mut BufReader<UnixStream>,
-    state: Arc<Mutex<ImportState>>,
+    step_state: Arc<Mutex<StepState>>,
     /// The file that the following `Request::Part`s belong to.
     upload: Option<Transfer>,
     /// The parts of files that are being stored in the background.
     writes: JoinSet<io::Result<()>>,
+    /// Whether stored messages that differ from the export are corrected.
     is_repair: bool,
-    /// Whether the cluster was prepared for replies that stay in their threads.
-    has_threads: bool,
-    /// How many pins and emoji are accepted but not on disk, by [`ImportedState::scope`].
-    pending: HashMap<(u16, RoomId), usize>,
+    /// Whether this import has prepared the cluster for replies that show only in their threads.
+    is_prepared_for_threads: bool,
+    /// How many values, such as pins and emoji, are accepted but not on disk yet. The key is their
+    /// [`ImportedState::scope`]: a feature's number and a room. Values with the same scope count
+    /// towards the same limit.
+    pending_values: HashMap<(u16, RoomId), usize>,
 }
 
 impl ImportService {
@@ -109,12 +128,12 @@ impl ImportService {
         let mut session = Session {
             service: self,
             stream,
-            state: Arc::default(),
+            step_state: Arc::default(),
             upload: None,
             writes: JoinSet::new(),
             is_repair: false,
-            has_threads: false,
-            pending: HashMap::new(),
+            is_prepared_for_threads: false,
+            pending_values: HashMap::new(),
         };
         loop {
             let request = Request::receive(session.stream).await?;
@@ -135,48 +154,53 @@ impl ImportService {
 }
 
 impl Session<'_> {
+    /// Executes one request, and returns its final response. An error ends the import.
     async fn execute(&mut self, request: Request) -> io::Result<Response> {
+        let done = |()| Response::Done;
         match request {
+            // This pattern matches only if the command's version equals the constant `VERSION`.
             Request::Begin { version: VERSION, source, is_dry_run } => {
-                self.begin(source, is_dry_run).await?;
+                self.begin(source, is_dry_run).await.map(done)
             }
             Request::Begin { .. } => {
                 let reason = "this chatty-server is a different version from the running one";
-                return Err(io::Error::other(reason));
+                Err(io::Error::other(reason))
             }
-            Request::FindRooms(rooms) => return self.find_rooms(rooms).await,
+            Request::FindRooms(rooms) => self.find_rooms(rooms).await,
             Request::Options { source, is_repair } => {
-                self.state.lock().unwrap_or_else(PoisonError::into_inner).source = source;
+                self.step_state.lock().unwrap_or_else(PoisonError::into_inner).source = source;
                 self.is_repair = is_repair;
+                Ok(Response::Done)
             }
-            Request::User(user) => return self.user(user).await,
-            Request::Room(room) => return self.room(room).await,
-            Request::Sync => self.sync().await?,
-            Request::State(all) => return self.write_state(all).await,
-            Request::ListStored { after } => return self.list_stored(after).await,
-            Request::Messages(messages) => return self.messages(messages).await,
-            Request::File(message, file) => return self.file(message, &file).await,
-            Request::Part(part, bytes) => self.part(part, bytes).await?,
-            Request::WebAddress => return self.web_address().await,
-            Request::Finish => self.finish().await?,
+            Request::User(user) => self.import_user(user).await,
+            Request::Room(room) => self.import_room(room).await,
+            Request::Sync => self.sync().await.map(done),
+            Request::State(values) => self.import_values(values).await,
+            Request::ListStored { after } => self.list_stored(after).await,
+            Request::Messages(messages) => self.import_messages(messages).await,
+            Request::File(message, file) => self.open_upload(message, &file).await,
+            Request::Part(part, bytes) => self.store_part(part, bytes).await.map(done),
+            Request::WebAddress => self.web_address().await,
+            Request::Finish => self.finish().await.map(done),
         }
-        Ok(Response::Done)
     }
 
-    /// Runs a step in the replica's task, and repeats it while it is blocked.
-    async fn retry<T: Send + 'static>(
-        &mut self,
-        step: impl Fn(&mut Replica, Now, &mut ImportState) -> Result<T, Obstacle>
-        + Send
-        + Sync
-        + 'static,
-    ) -> io::Result<T> {
+    /// Runs a step in the replica's task, and repeats it while it is blocked. Meanwhile, it tells
+    /// the command what the step is waiting for.
+    ///
+    /// Fails if the step is refused, if the server is stopping, or if the step has waited for a
+    /// majority of the servers for [`QUORUM_LIMIT`].
+    async fn run_step<T, Step>(&mut self, step: Step) -> io::Result<T>
+    where
+        T: Send + 'static,
+        Step: Fn(&mut Replica, Now, &mut StepState) -> Result<T, Obstacle> + Send + Sync + 'static,
+    {
         let step = Arc::new(step);
         let mut reported_at = Instant::now();
         let mut had_quorum_at = Instant::now();
         loop {
             let step = step.clone();
-            let state = self.state.clone();
+            let state = self.step_state.clone();
             let result = self.service.inbox.request(move |replica, now| {
                 step(replica, now, &mut state.lock().unwrap_or_else(PoisonError::into_inner))
             });
@@ -187,12 +211,15 @@ impl Session<'_> {
                 None => return Err(io::Error::other("the server is stopping")),
             };
 
-            if !matches!(obstacle, Obstacle::Blocked(ImportBlocked::Quorum)) {
+            // Only the wait for a majority has a time limit.
+            let lacks_quorum = matches!(obstacle, Obstacle::Blocked(ImportBlocked::Quorum));
+            if !lacks_quorum {
                 had_quorum_at = Instant::now();
             } else if had_quorum_at.elapsed() >= QUORUM_LIMIT {
                 return Err(io::Error::other("a majority of the servers must be running"));
             }
 
+            // The text completes the phrase "waiting for".
             let awaited = match obstacle {
                 Obstacle::Blocked(ImportBlocked::Refused(reason)) => {
                     return Err(io::Error::other(reason));
@@ -202,7 +229,7 @@ impl Session<'_> {
                 }
                 Obstacle::Blocked(ImportBlocked::Quorum) => "a majority of the servers".into(),
                 Obstacle::Blocked(_) => "this server to catch up".into(),
-                Obstacle::Other(what) => what,
+                Obstacle::WaitingFor(what) => what,
             };
 
             if reported_at.elapsed() >= REPORT_INTERVAL {
@@ -214,7 +241,7 @@ impl Session<'_> {
     }
 
     async fn web_address(&mut self) -> io::Result<Response> {
-        self.retry(|replica, _, _| {
+        self.run_step(|replica, _, _| {
             let address = replica.web_address().unwrap_or_default().to_owned();
             Ok(Response::WebAddress(address))
         })
@@ -222,11 +249,13 @@ impl Session<'_> {
     }
 
     fn is_dry_run(&self) -> bool {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).log.is_none()
+        self.step_state.lock().unwrap_or_else(PoisonError::into_inner).log.is_none()
     }
 
+    /// Starts the import, once the cluster is able to take one. Unless it is a dry run, this
+    /// creates the log for the imported messages.
     async fn begin(&mut self, source: String, is_dry_run: bool) -> io::Result<()> {
-        self.retry(move |replica, now, state| {
+        self.run_step(move |replica, now, state| {
             replica.check_import()?;
             state.source.clone_from(&source);
             state.log = if is_dry_run { None } else { Some(replica.begin_import(now)?) };
@@ -239,8 +268,8 @@ impl Session<'_> {
         self.sync().await
     }
 
-    async fn user(&mut self, user: ImportedUser) -> io::Result<Response> {
-        self.retry(move |replica, now, ImportState { source, log, preview, .. }| {
+    async fn import_user(&mut self, user: ImportedUser) -> io::Result<Response> {
+        self.run_step(move |replica, now, StepState { source, log, preview, .. }| {
             let is_new = match log {
                 Some(_) => replica.import_user(now, source, &user)?,
                 None => replica.preview_import_user(now, source, &user, preview)?,
@@ -250,8 +279,8 @@ impl Session<'_> {
         .await
     }
 
-    async fn room(&mut self, room: ImportedRoom) -> io::Result<Response> {
-        self.retry(move |replica, now, ImportState { source, log, preview, .. }| {
+    async fn import_room(&mut self, room: ImportedRoom) -> io::Result<Response> {
+        self.run_step(move |replica, now, StepState { source, log, preview, .. }| {
             let outcome = if log.is_some() {
                 replica.check_import()?;
                 replica.import_room(now, source, &room)?
@@ -264,19 +293,20 @@ impl Session<'_> {
         .await
     }
 
-    /// Waits until the events that this server holds now have been stored.
+    /// Waits until the events that this server holds now are replicated, and stored on all linked
+    /// servers.
     async fn sync(&mut self) -> io::Result<()> {
         if self.is_dry_run() {
             return Ok(());
         }
-        let events = self.retry(|replica, _, state| Ok(replica.held_events(state.log.as_ref())));
-        let events = events.await?;
-        self.retry(move |replica, _, _| Ok(replica.check_stored(&events)?)).await
+        let events =
+            self.run_step(|replica, _, state| Ok(replica.held_events(state.log.as_ref()))).await?;
+        self.run_step(move |replica, _, _| Ok(replica.check_stored(&events)?)).await
     }
 
     /// Responds with those of the wanted rooms that exist or have existed here.
     async fn find_rooms(&mut self, wanted: Vec<RoomId>) -> io::Result<Response> {
-        self.retry(move |replica, _, _| {
+        self.run_step(move |replica, _, _| {
             let is_known = |room: &RoomId| replica.has_had_room(*room);
             Ok(Response::Rooms(wanted.iter().copied().filter(is_known).collect()))
         })
@@ -286,95 +316,107 @@ impl Session<'_> {
     /// Responds with one page of the stored messages that came from imports.
     async fn list_stored(&mut self, after: Option<Identity>) -> io::Result<Response> {
         let store = self.service.store.clone();
-        let page = spawn_blocking(move || {
+        let upto_ms = u64::MAX; // Messages of any date are listed.
+        let reading = spawn_blocking(move || {
             store.with_view(|snapshot| {
-                snapshot.identities(after.as_ref(), u64::MAX, MESSAGES_PER_PAGE)
+                snapshot.identities(after.as_ref(), upto_ms, MESSAGES_PER_PAGE)
             })
         });
-        let page = page.await?.map_err(io::Error::other)?;
+        let page = reading.await?.map_err(io::Error::other)?;
 
-        let next = page.last().map(|(last, _)| *last);
-        let messages = page.into_iter().map(|(message, _)| message);
+        // The page also has messages that were not imported. The next page starts after those too.
+        let next = page.last().map(|(last, _keys)| *last);
+        let messages = page.into_iter().map(|(message, _keys)| message);
         Ok(Response::Stored {
             messages: messages.filter(|message| message.account.is_imported()).collect(),
             next,
         })
     }
 
-    /// Checks the stored messages for a reason not to write `state`: a room to archive is in use,
-    /// or a message to pin is gone. Returns the outcome to report in that case.
-    async fn objection(&mut self, state: ImportedState) -> io::Result<Option<StateOutcome>> {
+    /// Checks the stored messages for a reason not to write `value`: users have posted in a room to
+    /// archive, or a message to pin is gone. Returns the outcome to report in that case, and `None`
+    /// if the value may be written.
+    async fn find_objection(&mut self, value: ImportedState) -> io::Result<Option<StateOutcome>> {
         let store = self.service.store.clone();
-        let objection = spawn_blocking(move || {
+        let reading = spawn_blocking(move || {
             store.with_view(|snapshot| {
-                Ok(match state {
+                Ok(match value {
                     ImportedState::Archived(room) => {
                         is_in_use(snapshot, room)?.then_some(StateOutcome::InUse)
                     }
                     ImportedState::Pin(message) => {
+                        // `look_up` returns `None` for a message that was never imported. A message
+                        // that is known but not stored has been deleted or has expired.
                         let is_gone =
                             look_up(snapshot, &message)?.is_some_and(|found| !found.is_stored());
+                        // `Present` is also the outcome for a value whose subject was deleted.
                         is_gone.then_some(StateOutcome::Present)
                     }
                     _ => None,
                 })
             })
         });
-        objection.await?.map_err(io::Error::other)
+        reading.await?.map_err(io::Error::other)
     }
 
-    /// Writes values such as pins and emoji, and responds with the outcome of each. All outcomes
-    /// are decided before any value is written, so that no value counts twice towards a limit.
-    async fn write_state(&mut self, all: Vec<ImportedState>) -> io::Result<Response> {
+    /// Writes values such as pins and emoji, and responds with the outcome of each.
+    ///
+    /// All outcomes are decided before any value is written. Otherwise a value could count twice
+    /// towards a limit: once as pending, and once as stored.
+    async fn import_values(&mut self, values: Vec<ImportedState>) -> io::Result<Response> {
         let mut outcomes = Vec::new();
-        for state in &all {
-            outcomes.push(self.decide_outcome(state).await?);
+        for value in &values {
+            outcomes.push(self.decide_outcome(value).await?);
         }
 
         if !self.is_dry_run() && outcomes.contains(&StateOutcome::Added) {
-            for (state, outcome) in all.into_iter().zip(&outcomes) {
+            for (value, outcome) in values.into_iter().zip(&outcomes) {
                 if *outcome == StateOutcome::Added {
-                    self.retry(move |replica, now, _| Ok(replica.import_state(now, &state)?))
+                    self.run_step(move |replica, now, _| Ok(replica.import_state(now, &value)?))
                         .await?;
                 }
             }
             self.sync().await?;
-            self.pending.clear();
+            self.pending_values.clear();
         }
         Ok(Response::State(outcomes))
     }
 
-    /// Decides whether `state` is to be added, and if so, counts it as pending.
-    async fn decide_outcome(&mut self, state: &ImportedState) -> io::Result<StateOutcome> {
-        let copy = state.clone();
-        let scope = state.scope();
-        let pending = self.pending.get(&scope).copied().unwrap_or(0);
+    /// Decides whether `value` is to be added, and if so, counts it as pending.
+    async fn decide_outcome(&mut self, value: &ImportedState) -> io::Result<StateOutcome> {
+        let copy = value.clone();
+        let scope = value.scope();
+        let pending = self.pending_values.get(&scope).copied().unwrap_or(0);
 
         let preview =
-            self.retry(move |replica, _, _| Ok(replica.preview_import_state(&copy, pending)));
+            self.run_step(move |replica, _, _| Ok(replica.preview_import_state(&copy, pending)));
         let mut outcome = preview.await?;
         if outcome == StateOutcome::Added {
-            outcome = self.objection(state.clone()).await?.unwrap_or(outcome);
+            outcome = self.find_objection(value.clone()).await?.unwrap_or(outcome);
         }
 
         let added = usize::from(outcome == StateOutcome::Added);
-        self.pending.insert(scope, pending + added);
+        self.pending_values.insert(scope, pending + added);
         Ok(outcome)
     }
 
-    async fn messages(&mut self, messages: Vec<ImportedMessage>) -> io::Result<Response> {
-        if !self.has_threads
+    /// Writes a batch of messages, and responds with the result for each.
+    async fn import_messages(&mut self, messages: Vec<ImportedMessage>) -> io::Result<Response> {
+        // Before the first reply that shows only in its thread, the cluster must store a marker
+        // that keeps servers without that feature away.
+        if !self.is_prepared_for_threads
             && !self.is_dry_run()
             && messages.iter().any(|message| message.is_thread_only)
         {
-            self.retry(|replica, now, _| Ok(replica.begin_importing_threads(now)?)).await?;
+            self.run_step(|replica, now, _| Ok(replica.begin_importing_threads(now)?)).await?;
             self.sync().await?;
-            self.has_threads = true;
+            self.is_prepared_for_threads = true;
         }
 
+        // Look each message up in the database, to plan what remains to be written for it.
         let store = self.service.store.clone();
         let is_repair = self.is_repair;
-        let plans = spawn_blocking(move || {
+        let planning = spawn_blocking(move || {
             store.with_view(|snapshot| {
                 messages
                     .into_iter()
@@ -383,22 +425,26 @@ impl Session<'_> {
             })
         });
 
-        let plans: Vec<MessagePlan> = plans.await?.map_err(io::Error::other)?;
-        self.retry(move |replica, now, state| {
+        let plans: Vec<MessagePlan> = planning.await?.map_err(io::Error::other)?;
+        self.run_step(move |replica, now, state| {
             Ok(Response::Messages(replica.import_messages(now, state.log.as_mut(), &plans)?))
         })
         .await
     }
 
-    /// Stores a part of the open file in the background, so that the next file doesn't wait until
-    /// this one is synced.
-    async fn part(&mut self, part: Part, bytes: Vec<u8>) -> io::Result<()> {
+    /// Stores a part of the file whose upload is open. Most parts are stored in the background, so
+    /// that the next file doesn't wait until this one is synced.
+    async fn store_part(&mut self, part: Part, bytes: Vec<u8>) -> io::Result<()> {
         let upload = self.upload.clone().ok_or_else(|| io::Error::other("no file is open"))?;
         // An earlier version may have stored the message without a thumbnail.
         if part == Part::Thumbnail && upload.attachment().thumbnail.is_none() {
             return Ok(());
         }
-        let write = async move { unless_deleted(upload.store(part, bytes).await).map(drop) };
+
+        let write = async move {
+            let stored = upload.store(part, bytes).await;
+            unless_deleted(stored).map(|_| ())
+        };
 
         // The other parts are checked against the hashes, so those must be stored first.
         if part == Part::Hashes {
@@ -413,29 +459,33 @@ impl Session<'_> {
         while self.writes.len() > in_flight_max
             && let Some(written) = self.writes.join_next().await
         {
+            // The task may have panicked, or its write may have failed.
             written??;
         }
         Ok(())
     }
 
     /// Opens the upload of a message's file, and responds whether its bytes are needed.
-    async fn file(&mut self, message: Identity, file: &Attachment) -> io::Result<Response> {
-        // A server stores bytes only for a message that is on its disk.
-        self.retry(|replica, _, state| {
+    async fn open_upload(&mut self, message: Identity, file: &Attachment) -> io::Result<Response> {
+        // A server stores bytes only for a message that is on its disk, so wait until everything
+        // in the import's log is.
+        self.run_step(|replica, _, state| {
             replica.check_import()?;
-            let mut written = state.log.iter().map(ImportLog::written);
-            let is_durable = written.all(|events| replica.durable().covers_all(&events));
-            if is_durable { Ok(()) } else { Err(Obstacle::Blocked(ImportBlocked::Disk)) }
+            let written = state.log.as_ref().map(ImportLog::written);
+            let is_on_disk = written.is_none_or(|events| replica.durable().covers_all(&events));
+            if is_on_disk { Ok(()) } else { Err(Obstacle::Blocked(ImportBlocked::Disk)) }
         })
         .await?;
 
         // An earlier import may have stored the message without this file.
-        let is_live =
-            self.retry(move |replica, _, _| Ok(replica.files().is_live(&message))).await?;
-        if !is_live {
+        let has_file =
+            self.run_step(move |replica, _, _| Ok(replica.files().is_live(&message))).await?;
+        if !has_file {
             return Ok(Response::Needed(false));
         }
 
+        // Accept only the file that the stored message describes. A thumbnail that the stored
+        // message lacks makes no difference, because `store_part` skips it.
         let upload = unless_deleted(self.service.files.open_for_import(message).await)?;
         self.upload = upload.filter(|upload| {
             let stored = upload.attachment();
@@ -446,10 +496,14 @@ impl Session<'_> {
             return Ok(Response::Needed(false));
         }
 
-        self.retry(move |replica, now, state| {
-            state.files.push_back(message);
-            let stored = replica.file_state(now, &message);
-            Ok(Response::Needed(stored.is_some_and(|(state, _)| state < FileState::Stored)))
+        self.run_step(move |replica, now, state| {
+            state.unreplicated_files.push_back(message);
+
+            // Below `Stored`, no reachable server has the whole file.
+            let progress = replica.file_state(now, &message);
+            let is_needed =
+                progress.is_some_and(|(file_state, _copies)| file_state < FileState::Stored);
+            Ok(Response::Needed(is_needed))
         })
         .await
     }
@@ -462,33 +516,44 @@ impl Session<'_> {
 
         self.wait_for_writes(0).await?;
         self.sync().await?;
-        self.retry(|replica, now, ImportState { files, .. }| {
-            // Files are replicated in any order, so one that is not done goes to the back of the
-            // queue and doesn't hold up the others.
-            for _ in 0..files.len().min(FILES_PER_CHECK) {
-                let waiting = files.pop_front().filter(|message| {
-                    let stored = replica.file_state(now, message);
-                    stored.is_some_and(|(state, _)| state != FileState::Replicated)
-                });
-                files.extend(waiting);
-            }
-            match files.len() {
-                0 => Ok(()),
-                _ if !replica.has_quorum() => Err(ImportBlocked::Quorum.into()),
-                left => Err(Obstacle::Other(format!("copies of the files ({left} left)"))),
-            }
-        })
-        .await?;
+        self.wait_for_replicated_files().await?;
         tracing::info!("an import has finished");
         self.wait_for_index().await
     }
 
-    /// Waits until the search index is nearly complete, or stops making progress. Before that, a
-    /// search only scans the newest messages.
+    /// Waits until each imported file is replicated, or no longer exists.
+    async fn wait_for_replicated_files(&mut self) -> io::Result<()> {
+        self.run_step(|replica, now, state| {
+            // Files are replicated in any order, so one that is not done goes to the back of the
+            // queue and doesn't hold up the others.
+            let queue = &mut state.unreplicated_files;
+            for _ in 0..queue.len().min(FILES_PER_CHECK) {
+                let Some(message) = queue.pop_front() else { break };
+                if let Some((file_state, _copies)) = replica.file_state(now, &message)
+                    && file_state != FileState::Replicated
+                {
+                    queue.push_back(message);
+                }
+            }
+
+            match queue.len() {
+                0 => Ok(()),
+                _ if !replica.has_quorum() => Err(ImportBlocked::Quorum.into()),
+                left => Err(Obstacle::WaitingFor(format!("copies of the files ({left} left)"))),
+            }
+        })
+        .await
+    }
+
+    /// Waits until the search index is nearly complete, or stops making progress. While the index
+    /// is far behind, a search only scans the newest messages.
     async fn wait_for_index(&mut self) -> io::Result<()> {
         let mut lowest_lag = u64::MAX;
         let mut progress_at = Instant::now();
-        while let Some(lag) = self.service.search.lag().filter(|lag| *lag > UNINDEXED_MAX / 4)
+
+        // The lag is the number of events that the index lacks, or `None` if search is turned off.
+        while let Some(lag) = self.service.search.lag()
+            && lag > INDEX_LAG_MAX
             && progress_at.elapsed() < INDEX_STALL_LIMIT
         {
             if lag < lowest_lag {
