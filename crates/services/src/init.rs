@@ -1,21 +1,28 @@
-//! Creates a cluster: its authority, its token key, and a self-contained folder for each server,
+//! Creates the folder of a cluster with a fixed list of servers, and issues their certificates. The
+//! commands `chatty-server init`, `up`, `reissue` and `renew` use this module.
+//!
+//! The folder holds the *authority*, which is the cluster's own certificate authority, and the
+//! *token key*, which signs session tokens. Each server gets a self-contained folder inside it,
 //! which can be used in place or copied to another machine.
 //!
-//! The authority is the cluster's own certificate authority, and the token key is the key of the
-//! session tokens. `adopt` hands the authority to the servers, which then manage themselves.
-//!
 //! ```text
-//! DIR/authority/authority.pem, authority.key, cluster.toml   keep these off the servers
-//! DIR/authority/server-s1.pem                                a copy of each server's certificate
-//! DIR/authority/adoption.json                                exists once `adopt` has begun
-//! DIR/token.key                                              the original of every server's copy
+//! DIR/authority/authority.pem, authority.key   keep the authority's folder off the servers
+//! DIR/authority/cluster.toml                   the record: each server's newest identity
+//! DIR/authority/server-s1.pem                  a copy of each server's certificate
+//! DIR/authority/adoption.json                  exists once `adopt` has begun
+//! DIR/token.key                                the original of every server's copy
 //! DIR/servers/s1/server.toml, server.pem, server.key, authority.pem, token.key, data/
-//! DIR/client.toml                                            what a client needs to know
+//! DIR/client.toml                              what a client needs to know
 //! ```
 //!
-//! Running `init` again creates what is missing and changes nothing else, so it also finishes
-//! an interrupted run.
-//! `cluster.toml` is the record of what was issued, so it is written before the certificates.
+//! A certificate names an [`Identity`]: the server's name (in the field `slot`), the ID of its data
+//! folder, and a *generation*, which grows each time that the server is replaced. An identity is
+//! saved in the record before its certificate is written.
+//!
+//! Running `init` again creates what is missing or invalid, so it also finishes an interrupted run.
+//!
+//! `chatty-server adopt` hands the authority to the servers, which then manage their own roster.
+//! From then on the cluster is *adopted*, and its folder issues no new identities.
 
 mod adoption;
 mod leftovers;
@@ -30,7 +37,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use chatty_core::id::{ClusterId, Generation, ServerId, ServerName};
+use chatty_core::id::{ClusterId, ServerId, ServerName};
 use chatty_core::session::ServerAddr;
 use chatty_core::types::secret_link::main_web_address;
 use chatty_net::CredentialsError;
@@ -53,11 +60,12 @@ pub use next_steps::quoted;
 pub use plan::ClusterSpec;
 #[doc(hidden)]
 pub use plan::{PORT, SERVERS, Setup};
-use record::{NameRecord, Record};
+use record::{Record, ServerEntry};
 
-/// The contents of the marker that exists until the owner link has been printed.
-const PENDING_MARKER: &str = "The link for the owner of this new cluster was not printed yet. The next `chatty-server init` \
-                      or `up` prints it, and deletes this file.\n";
+/// The contents of the marker file that exists until a new cluster's owner link has been printed.
+/// Whoever opens that link first becomes the cluster's owner.
+const OWNER_LINK_PENDING_TEXT: &str = "The link for the owner of this new cluster was not printed \
+    yet. The next `chatty-server init` or `up` prints it, and deletes this file.\n";
 
 /// Why a cluster was not made or changed.
 #[derive(Debug, thiserror::Error)]
@@ -77,7 +85,7 @@ pub enum InitError {
     /// The requested servers or settings are invalid.
     #[error("{0}")]
     InvalidRequest(String),
-    /// The folder holds a part of another cluster.
+    /// The folder has no record, but holds files of another cluster.
     #[error(
         "{} belongs to a cluster whose authority is missing: restore {} or use another folder",
         file.display(), record.display()
@@ -168,14 +176,14 @@ pub enum InitError {
     Randomness(#[from] NoRandomness),
 }
 
-/// A cluster on disk.
+/// A cluster's folder, with what its `client.toml` says about the cluster.
 #[derive(Debug)]
 pub struct Cluster {
-    /// Its files.
+    /// The paths of the cluster's files.
     pub layout: Layout,
-    /// Its servers.
+    /// The servers' names and addresses.
     pub servers: Vec<ServerAddr>,
-    /// Its authority's fingerprint.
+    /// The fingerprint of the authority's certificate, by which clients verify the servers.
     pub authority: Fingerprint,
     id: ClusterId,
 }
@@ -199,7 +207,7 @@ impl Cluster {
         })
     }
 
-    /// The same cluster with only some of its servers.
+    /// Returns a copy that lists only the wanted servers. No file is changed.
     #[doc(hidden)]
     pub fn with_only(&self, is_wanted: impl Fn(&ServerAddr) -> bool) -> Self {
         let servers = self.servers.iter().filter(|server| is_wanted(server)).cloned().collect();
@@ -224,8 +232,9 @@ impl Cluster {
     /// The web app's address for use in links, according to the servers' configurations in this
     /// folder.
     fn web_address(&self) -> Option<String> {
+        // Each server's address is taken from its own configuration.
         let own_address = |server: &ServerAddr| {
-            let config = crate::config::load(&self.layout.server(&server.name).config()).ok()?;
+            let config = config::load(&self.layout.server(&server.name).config()).ok()?;
             let (_, address) = config.web_addresses().find(|(name, _)| *name == server.name)?;
             address
         };
@@ -233,26 +242,27 @@ impl Cluster {
         main_web_address(addresses.iter().map(String::as_str)).map(str::to_owned)
     }
 
-    /// Prints the owner link of a new cluster, once. If that is interrupted or fails, the next call
-    /// prints it. Prints nothing if the cluster's token key is missing.
+    /// Prints the owner link of a new cluster, unless it has been printed before. If printing is
+    /// interrupted or fails, the next call tries again. Prints nothing if the cluster's token key
+    /// is missing.
     #[doc(hidden)]
-    pub fn print_owner_link(&self, person: &mut impl Write) {
+    pub fn print_owner_link(&self, output: &mut impl Write) {
         if self.layout.owner_link_pending().exists() {
-            self.print_new_owner_link(person);
+            self.print_new_owner_link(output);
         }
     }
 
     /// Prints a link for the first owner even if one was printed before. Returns whether the link
     /// was printed.
     #[doc(hidden)]
-    pub fn print_new_owner_link(&self, person: &mut impl Write) -> bool {
+    pub fn print_new_owner_link(&self, output: &mut impl Write) -> bool {
         let text = files::read(&self.layout.token_key()).unwrap_or_default();
-        let Some((_, key)) = parse_token_key(&text) else { return false };
+        let Some((_cluster, key)) = parse_token_key(&text) else { return false };
         let links = OwnerLinks { url: Some(self.url()), cluster: self.id, key };
         let link = links.for_first_owner(unix_ms(SystemTime::now()));
         let instructions = owner_link::instructions(&link, self.web_address().as_deref());
 
-        let is_printed = write!(person, "\n{instructions}").is_ok();
+        let is_printed = write!(output, "\n{instructions}").is_ok();
         if is_printed {
             // If the marker stays, the next call prints another link, which is harmless.
             let _ = files::remove(&self.layout.owner_link_pending());
@@ -261,7 +271,7 @@ impl Cluster {
     }
 }
 
-/// Creates a cluster, or its missing parts.
+/// Creates a cluster in `dir`, or the parts of it that are missing. An adopted cluster is refused.
 ///
 /// # Errors
 /// See [`InitError`]. An interrupted call is finished by the next one.
@@ -274,7 +284,8 @@ pub fn init(dir: &Path, spec: &ClusterSpec) -> Result<Cluster, InitError> {
     init_with(dir, spec, Setup::default())
 }
 
-/// The same as [`init`], with another [`Setup`]. An adopted cluster is only checked and opened.
+/// Like [`init`], but with the given [`Setup`]. An adopted cluster is not refused: it is checked
+/// against the request, and opened unchanged.
 #[doc(hidden)]
 pub fn init_with(dir: &Path, spec: &ClusterSpec, setup: Setup) -> Result<Cluster, InitError> {
     let layout = Layout::of(dir);
@@ -294,8 +305,8 @@ pub fn init_with(dir: &Path, spec: &ClusterSpec, setup: Setup) -> Result<Cluster
         files::write(&layout.token_key(), &text, Readable::ByOwner)?;
     }
 
-    for server_name in &record.slots {
-        make_server(&layout, &authority, &record, server_name, setup)?;
+    for entry in &record.slots {
+        make_server(&layout, &authority, &record, entry, setup)?;
     }
     write_client(&layout, &authority, &record)?;
     open(dir)
@@ -311,12 +322,14 @@ fn open_adopted(
     let dir = layout.dir();
     let cluster = open(dir)?;
 
-    // A script may repeat the options that created the cluster.
+    // The servers may have changed since the cluster was created, but a script may still repeat
+    // the original options. So the request may match either the record or the current servers.
     let is_as_created = spec.check_against(dir, &record.servers()).is_ok();
     if !is_as_created {
         spec.check_against(dir, &cluster.servers)?;
     }
 
+    // Only the servers that have run from this folder need the requested guest setting.
     let with_data = cluster.with_only(|server| layout.server(&server.name).has_data());
     setup.check_guests(layout, &with_data.servers)?;
     Ok(cluster)
@@ -333,8 +346,8 @@ fn create_authority_and_record(
     let authority = make_authority(layout)?;
     let record = Record::new(authority.cluster(), &servers)?;
 
-    // Write this before the record, which marks the cluster as existing.
-    files::write(&layout.owner_link_pending(), PENDING_MARKER, Readable::ByOwner)?;
+    // Write the marker first. Once the record exists, no later run comes here again.
+    files::write(&layout.owner_link_pending(), OWNER_LINK_PENDING_TEXT, Readable::ByOwner)?;
     record.save(layout)?;
     Ok((authority, record))
 }
@@ -351,9 +364,9 @@ pub fn open(dir: &Path) -> Result<Cluster, InitError> {
     Ok(Cluster { layout, servers, authority, id })
 }
 
-/// Gives a server a new [`ServerId`] and a certificate of the next generation. The others then
-/// permanently fence the old identity. The data folder is not touched; it must be empty before the
-/// server restarts.
+/// Gives a server a new [`ServerId`] and a certificate of the next generation, and returns that
+/// identity. The other servers then permanently fence the old identity. The data folder is not
+/// touched; it must be empty before the server restarts.
 ///
 /// # Errors
 /// See [`InitError`].
@@ -370,23 +383,25 @@ pub fn reissue(dir: &Path, name: &str) -> Result<Identity, InitError> {
 
     let mut record = load_record(dir)?;
     let authority = load_authority(&layout)?;
-    let index = record.position(name)?;
-    let Some(server_name) = record.slots.get_mut(index) else { return Err(record.unknown(name)) };
-    server_name.generation += 1;
-    server_name.server = ServerId::new(random::bits128()?);
-    let server_name = server_name.clone();
+    let entry = record.entry_mut(name)?;
+    entry.generation += 1;
+    entry.server = ServerId::new(random::bits128()?);
+    let entry = entry.clone();
 
     // Save the record first, so that a generation is never issued twice.
     record.save(&layout)?;
-    let identity = identity(&record, &server_name);
+    let identity = record.identity(&entry);
     key_pair::issue(&layout, &authority, &identity)?;
     key_pair::save_copy(&layout, &identity.slot)?;
     Ok(identity)
 }
 
-/// Renews the certificates of the named servers (all if none is named) with the same identity and
-/// key, valid for `validity` from now. This includes a previous identity whose certificate was
-/// restored. Servers that have been adopted are skipped, because their certificates don't expire.
+/// Renews the certificates of the named servers, or of all if none is named. Returns the identities
+/// in the renewed certificates.
+///
+/// Each certificate keeps its identity and key, and is valid for `validity` from now. If the
+/// operator has restored the certificate of an earlier identity, that certificate is renewed.
+/// Servers that have been adopted are skipped, because their certificates don't expire.
 ///
 /// # Errors
 /// See [`InitError`]. If a name is unknown, nothing is issued.
@@ -394,26 +409,27 @@ pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Ide
     let layout = Layout::of(dir);
     let record = load_record(dir)?;
     let authority = load_authority(&layout)?;
+
+    // Reject unknown names before anything is issued.
     for name in names {
         record.position(name)?;
     }
 
-    let wanted = |server_name: &&NameRecord| {
-        names.is_empty() || names.contains(&server_name.name.to_string())
-    };
     let adoption = Adoption::load(&layout)?;
-
     let mut renewed = Vec::new();
-    for server_name in record.slots.iter().filter(wanted) {
-        if adoption.as_ref().is_some_and(|adoption| !adoption.awaits(server_name.server)) {
-            print_err(format!(
-                "{}: nothing to renew since the cluster was adopted",
-                server_name.name
-            ));
+    for entry in &record.slots {
+        let is_wanted = names.is_empty() || names.contains(&entry.name.to_string());
+        if !is_wanted {
             continue;
         }
 
-        renewed.push(renew_server(&layout, &authority, &server_name.name, validity)?);
+        // Once an adoption has begun, only the servers that it has yet to reach need a renewal.
+        let needs_renewal = adoption.as_ref().is_none_or(|adoption| adoption.awaits(entry.server));
+        if needs_renewal {
+            renewed.push(renew_server(&layout, &authority, &entry.name, validity)?);
+        } else {
+            print_err(format!("{}: nothing to renew since the cluster was adopted", entry.name));
+        }
     }
     Ok(renewed)
 }
@@ -427,12 +443,13 @@ fn renew_server(
 ) -> Result<Identity, InitError> {
     let server = layout.server(name);
     let file = server.cert();
-    if !key_pair::restore_copy(layout, name)? {
+    let has_certificate = key_pair::restore_copy(layout, name)?;
+    if !has_certificate {
         return Err(InitError::NoCertificate { file, name: name.clone() });
     }
 
     let old_cert = files::read(&file)?;
-    let (identity, _) = identity_of(&old_cert)
+    let (identity, _old_validity) = identity_of(&old_cert)
         .map_err(|source| InitError::Certificate { file: file.clone(), source })?;
     if identity.slot != *name {
         return Err(InitError::OtherServerName { file, of: identity.slot, name: name.clone() });
@@ -451,6 +468,7 @@ pub fn cluster_id(dir: &Path) -> Result<ClusterId, InitError> {
     Ok(load_record(dir)?.cluster)
 }
 
+/// Loads the record of a cluster that must exist.
 fn load_record(dir: &Path) -> Result<Record, InitError> {
     let record = Record::load(&Layout::of(dir))?;
     record.ok_or_else(|| InitError::NoCluster { dir: dir.to_owned() })
@@ -493,16 +511,16 @@ fn make_server(
     layout: &Layout,
     authority: &Authority,
     record: &Record,
-    server_name: &NameRecord,
+    entry: &ServerEntry,
     setup: Setup,
 ) -> Result<(), InitError> {
-    let server = layout.server(&server_name.name);
+    let server = layout.server(&entry.name);
     files::create_folder(&server.dir, Readable::ByOwner)?;
     files::create_folder(&server.data(), Readable::ByOwner)?;
     if !server.config().exists() {
-        let listen = plan::listen(&server_name.addr);
-        let text = config::template(&server_name.name, listen, &record.servers());
-        files::write(&server.config(), &setup.configure(text, listen), Readable::ByAll)?;
+        let listen = plan::listen_address(&entry.addr);
+        let template = config::template(&entry.name, listen, &record.servers());
+        files::write(&server.config(), &setup.configure(template, listen), Readable::ByAll)?;
     }
 
     if !server.authority().exists() {
@@ -513,39 +531,41 @@ fn make_server(
         files::write(&server.token_key(), &key, Readable::ByOwner)?;
     }
 
-    let newest = identity(record, server_name);
-    // The marker exists from the creation of the cluster until its owner link is printed.
-    let is_new = layout.owner_link_pending().exists();
-    let is_local = server_name.addr.parse().is_ok_and(|addr: SocketAddr| addr.ip().is_loopback());
-    let needs_key = is_new || (setup.starts_here && is_local);
-    let note = if !needs_key && key_pair::is_key_elsewhere(&server, &newest)? {
-        Some(key_pair::leave_key_elsewhere(layout, &server_name.name)?)
-    } else {
-        let old_key = files::read(&server.key()).ok();
-        let note = key_pair::repair(layout, authority, &newest)?;
-        let is_replaced = !is_new && files::read(&server.key()).ok() != old_key;
-        if note.is_none() && is_replaced {
-            Some(key_pair::new_key_note(&server, &server_name.name))
-        } else {
-            note
-        }
-    };
-
-    if let Some(note) = note {
-        // Printed here because `up` also creates clusters through this function.
+    if let Some(note) = provide_key_pair(layout, authority, record, entry, setup)? {
+        // The note is printed here, and not by the caller, because both `init` and `up` need it.
         print_err(note);
     }
-    key_pair::save_copy(layout, &server_name.name)
+    key_pair::save_copy(layout, &entry.name)
 }
 
-/// The newest identity that was issued for a server.
-fn identity(record: &Record, server_name: &NameRecord) -> Identity {
-    Identity {
-        cluster: record.cluster,
-        slot: server_name.name.clone(),
-        generation: server_name.generation,
-        server: server_name.server,
+/// Gives a server a valid certificate and private key, unless its key belongs on another machine.
+/// Returns a note for the operator, if they need to know or do something.
+fn provide_key_pair(
+    layout: &Layout,
+    authority: &Authority,
+    record: &Record,
+    entry: &ServerEntry,
+    setup: Setup,
+) -> Result<Option<String>, InitError> {
+    let server = layout.server(&entry.name);
+    let newest = record.identity(entry);
+
+    // The marker exists from the creation of the cluster until its owner link is printed.
+    let is_new_cluster = layout.owner_link_pending().exists();
+    let is_local = entry.addr.parse().is_ok_and(|addr: SocketAddr| addr.ip().is_loopback());
+    let needs_key_here = is_new_cluster || (setup.starts_here && is_local);
+    if !needs_key_here && key_pair::is_key_elsewhere(&server, &newest)? {
+        let note = key_pair::leave_key_elsewhere(layout, &entry.name)?;
+        return Ok(Some(note));
     }
+
+    let old_key = files::read(&server.key()).ok();
+    let repair_note = key_pair::repair(layout, authority, &newest)?;
+    let is_key_replaced = !is_new_cluster && files::read(&server.key()).ok() != old_key;
+    if repair_note.is_none() && is_key_replaced {
+        return Ok(Some(key_pair::new_key_note(&server, &entry.name)));
+    }
+    Ok(repair_note)
 }
 
 /// Writes `client.toml`, unless it exists.
@@ -560,20 +580,6 @@ fn write_client(layout: &Layout, authority: &Authority, record: &Record) -> Resu
         servers: record.servers(),
     };
     Ok(files::write(&layout.client(), &client.to_toml(), Readable::ByAll)?)
-}
-
-/// The generation of a server's first certificate.
-const FIRST_GENERATION: Generation = 0;
-
-impl NameRecord {
-    fn first(name: ServerName, addr: String) -> Result<Self, NoRandomness> {
-        Ok(Self {
-            name,
-            addr,
-            generation: FIRST_GENERATION,
-            server: ServerId::new(random::bits128()?),
-        })
-    }
 }
 
 #[cfg(test)]

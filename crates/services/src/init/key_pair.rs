@@ -1,10 +1,15 @@
-//! Issues, renews and repairs the certificate and key (the "pair") in a server's folder.
+//! Issues, renews and repairs the certificate and private key (the *pair*) in a server's folder.
 //!
-//! A server normally gets a pair for the newest identity that was issued for its name. The
-//! exception is a server whose data belongs to the pair that it already has. A server opens only
-//! its own data, so an operator who ran `reissue` by mistake restores the previous pair, and that
-//! pair is left in place. Without such data, an earlier identity is unsafe: the server would start
-//! empty, while the others rely on what its old disk held.
+//! The *authority* is the cluster's certificate authority. A certificate names an [`Identity`],
+//! which has the server's name (in the field `slot`) and the ID of its data folder (in `server`).
+//! `chatty-server reissue` gives a name a new identity. In this file, `newest` is the last identity
+//! that was issued for a name, and `held` is the one in the certificate that the folder has now.
+//!
+//! A server normally gets a pair for the newest identity. The exception is a server whose data
+//! belongs to the held identity. Data opens only with its own identity, so an operator who ran
+//! `reissue` by mistake restores the previous pair, and that pair is left in place. Without such
+//! data, an earlier identity is unsafe: the server would start empty, while the others rely on what
+//! its old disk held.
 
 use std::io;
 use std::path::PathBuf;
@@ -25,8 +30,8 @@ use crate::identity::credentials::identity_of;
 /// A certificate with less time left is renewed.
 const RENEW_BELOW: Duration = Duration::from_hours(30 * 24);
 
-/// Gives a server a certificate and a key if it lacks valid ones. Returns a note if a restored
-/// previous pair was replaced by the newest.
+/// Gives a server a valid pair if it lacks one, and renews a certificate that expires soon. Returns
+/// a note for the operator if the pair of an earlier identity was replaced.
 pub(super) fn repair(
     layout: &Layout,
     authority: &Authority,
@@ -42,14 +47,16 @@ pub(super) fn repair(
     let (held, validity) = identity_of(&cert)
         .map_err(|source| InitError::Certificate { file: server.cert(), source })?;
     let wanted = if matches_data(&server, &held, newest) { &held } else { newest };
-    if held == *wanted && has_key(&server, &cert) {
+    if held == *wanted && key_matches(&server, &cert) {
         if validity.remaining(SystemTime::now()) <= RENEW_BELOW {
             renew(&server, authority, &held, &cert, SERVER_VALIDITY)?;
         }
         return Ok(None);
     }
 
-    let Some(previous_cert) = issue(layout, authority, wanted)? else { return Ok(None) };
+    // The certificate is for the wrong identity, or its key is missing or wrong.
+    let previous_cert = issue(layout, authority, wanted)?;
+    let Some(previous_cert) = previous_cert else { return Ok(None) };
     Ok(Some(format!(
         "{} now has its newest certificate and key, because no data here needs the previous ones; \
          those are kept as {} and {}",
@@ -70,29 +77,30 @@ pub(super) fn is_key_elsewhere(
     newest: &Identity,
 ) -> Result<bool, InitError> {
     let cert = files::read(&server.cert()).ok();
-    let held = cert.and_then(|cert| identity_of(&cert).ok()).map(|(held, _)| held);
+    let held = cert.and_then(|cert| identity_of(&cert).ok()).map(|(held, _validity)| held);
     let has_data = held.is_some_and(|held| matches_data(server, &held, newest))
-        || matches_data(server, newest, newest);
+        || data_dir::has_data_of(&server.configured_data(), newest);
     Ok(!has_data && !files::exists(&server.key())?)
 }
 
 /// Restores the certificate of a server whose key is elsewhere, if the authority has a copy.
 /// Returns a note for the operator.
 pub(super) fn leave_key_elsewhere(layout: &Layout, name: &ServerName) -> Result<String, InitError> {
-    let renewal = if restore_copy(layout, name)? {
+    let has_certificate = restore_copy(layout, name)?;
+    let renewal_advice = if has_certificate {
         "`renew` works without it".to_owned()
     } else {
         let file = layout.server(name).cert();
         format!("before `renew`, copy server.pem from {name} to {}", file.display())
     };
     Ok(format!(
-        "{name}: its private key is not here, and no new one was made; {renewal}. If the server has lost its key, \
-         run: chatty-server reissue --dir {} {name}",
+        "{name}: its private key is not here, and no new one was made; {renewal_advice}. If the \
+         server has lost its key, run: chatty-server reissue --dir {} {name}",
         quoted(layout.dir())
     ))
 }
 
-/// Tells the operator that a server of an existing cluster was given a new key.
+/// The note that tells the operator that a server of an existing cluster was given a new key.
 pub(super) fn new_key_note(server: &ServerLayout, name: &ServerName) -> String {
     format!(
         "{name} has a new private key. If it runs from another folder, copy both {} and {} there",
@@ -101,9 +109,10 @@ pub(super) fn new_key_note(server: &ServerLayout, name: &ServerName) -> String {
     )
 }
 
-/// Updates the authority's copy of a server's certificate.
+/// Updates the copy of a server's certificate in the authority's folder. Does nothing if the
+/// certificate can't be read.
 pub(super) fn save_copy(layout: &Layout, name: &ServerName) -> Result<(), InitError> {
-    let copy = layout.issued(name);
+    let copy = layout.cert_copy(name);
     let Ok(cert) = files::read(&layout.server(name).cert()) else { return Ok(()) };
     let is_up_to_date = files::read(&copy).is_ok_and(|saved| saved == cert);
     if !is_up_to_date {
@@ -116,7 +125,7 @@ pub(super) fn save_copy(layout: &Layout, name: &ServerName) -> Result<(), InitEr
 /// certificate now.
 pub(super) fn restore_copy(layout: &Layout, name: &ServerName) -> Result<bool, InitError> {
     let server = layout.server(name);
-    let copy = layout.issued(name);
+    let copy = layout.cert_copy(name);
     if files::exists(&server.cert())? {
         return Ok(true);
     }
@@ -131,48 +140,55 @@ pub(super) fn restore_copy(layout: &Layout, name: &ServerName) -> Result<bool, I
     Ok(true)
 }
 
-/// Whether the local data belongs to `held`, and `held` is the server's newest identity or an
-/// earlier one.
+/// Whether the data in the server's folder belongs to `held`. That counts only if `held` has the
+/// same cluster and server name as `newest`, and so was not copied from another server.
 pub(super) fn matches_data(server: &ServerLayout, held: &Identity, newest: &Identity) -> bool {
     is_same_server_name(held, newest) && data_dir::has_data_of(&server.configured_data(), held)
 }
 
+/// Whether two identities are for the same server name in the same cluster.
 fn is_same_server_name(one: &Identity, other: &Identity) -> bool {
     one.cluster == other.cluster && one.slot == other.slot
 }
 
-/// Whether the key matches the certificate. After an interrupted call it may not.
-fn has_key(server: &ServerLayout, cert: &str) -> bool {
-    let key = match files::read(&server.key()) {
-        // Only the service may read the key, so this user cannot tell that it is wrong.
+/// Whether the server's key file has the private key for `cert`. After an interrupted [`issue`], it
+/// may not.
+fn key_matches(server: &ServerLayout, cert: &str) -> bool {
+    let key_pem = match files::read(&server.key()) {
+        // The key may be readable only by the user that runs the server. Assume that it is right,
+        // so that it is not replaced.
         Err(error) if error.source.kind() == io::ErrorKind::PermissionDenied => return true,
-        key => key.ok().and_then(|key| PrivateKeyDer::from_pem_slice(key.as_bytes()).ok()),
+        Err(_) => return false,
+        Ok(pem) => pem,
     };
-    let cert = CertificateDer::from_pem_slice(cert.as_bytes()).ok();
+    let Ok(key) = PrivateKeyDer::from_pem_slice(key_pem.as_bytes()) else { return false };
+    let Ok(cert) = CertificateDer::from_pem_slice(cert.as_bytes()) else { return false };
+
+    // `from_der` fails if the key doesn't belong to the certificate.
     let provider = rustls::crypto::ring::default_provider();
-    cert.zip(key)
-        .is_some_and(|(cert, key)| CertifiedKey::from_der(vec![cert], key, &provider).is_ok())
+    CertifiedKey::from_der(vec![cert], key, &provider).is_ok()
 }
 
-/// Issues a new certificate for the same key as the `old` certificate. A server on another machine
-/// then needs a copy of only the certificate.
+/// Replaces `old_cert` with a new certificate for the same key. A server on another machine then
+/// needs a copy of only the certificate.
 pub(super) fn renew(
     server: &ServerLayout,
     authority: &Authority,
     identity: &Identity,
-    old: &str,
+    old_cert: &str,
     validity: Duration,
 ) -> Result<(), InitError> {
     let file = server.cert();
-    let new = authority.renew_server(identity, old, validity);
-    let new = new.map_err(|source| InitError::Pki { file: file.clone(), source })?;
-    Ok(files::write(&file, &new, Readable::ByAll)?)
+    let renewed = authority.renew_server(identity, old_cert, validity);
+    let new_cert = renewed.map_err(|source| InitError::Pki { file: file.clone(), source })?;
+    Ok(files::write(&file, &new_cert, Readable::ByAll)?)
 }
 
-/// Issues a new pair. If the server had another identity, returns the path at which its certificate
-/// is kept.
+/// Issues a new pair. If the server had a pair for another identity, that pair is saved, and the
+/// path of its certificate is returned.
 ///
-/// The key is written first, because a certificate without its key is detected and issued again.
+/// The key is written before the certificate. If the call is interrupted in between, [`repair`]
+/// finds that the certificate is missing or doesn't match, and issues the pair again.
 pub(super) fn issue(
     layout: &Layout,
     authority: &Authority,
@@ -183,28 +199,33 @@ pub(super) fn issue(
     let issued = authority.issue_server(identity, SERVER_VALIDITY);
     let credentials = issued.map_err(|source| InitError::Pki { file, source })?;
     files::create_folder(&server.dir, Readable::ByOwner)?;
-    let previous_cert = keep_previous(&server, identity)?;
+    let previous_cert = save_previous_pair(&server, identity)?;
     files::write(&server.key(), &credentials.key_pem, Readable::ByOwner)?;
     files::write(&server.cert(), &credentials.cert_pem, Readable::ByAll)?;
     Ok(previous_cert)
 }
 
-/// Keeps the certificate and key of a server's previous identity. If its data turns up again, only
-/// these open it. Returns the path of the saved certificate.
-fn keep_previous(server: &ServerLayout, new: &Identity) -> Result<Option<PathBuf>, InitError> {
+/// Saves the server's current pair under other file names, before it gets a pair for the identity
+/// `new`. If its old data turns up again, only the saved pair opens it.
+///
+/// Returns the path of the saved certificate, or `None` if there is no pair of an earlier identity.
+fn save_previous_pair(server: &ServerLayout, new: &Identity) -> Result<Option<PathBuf>, InitError> {
     let Ok(cert) = files::read(&server.cert()) else { return Ok(None) };
-    let Ok((former, _)) = identity_of(&cert) else { return Ok(None) };
+    let Ok((held, _validity)) = identity_of(&cert) else { return Ok(None) };
     let Ok(key) = files::read(&server.key()) else { return Ok(None) };
-    // A pair that was copied from another server still exists there.
-    if former.server == new.server || !is_same_server_name(&former, new) {
+
+    // There is nothing to save if the identity stays the same. Nor is there if the pair was copied
+    // from another server, because it still exists there.
+    if held.server == new.server || !is_same_server_name(&held, new) {
         return Ok(None);
     }
 
-    let (previous_cert, previous_key) = server.previous_pair(former.generation);
+    let previous_cert = server.previous_cert(held.generation);
+    let previous_key = server.previous_key(held.generation);
     if !previous_cert.exists() {
-        // After an interrupted call, this key may be the new one. The previous key is then already
-        // saved.
-        if has_key(server, &cert) || !previous_key.exists() {
+        // After an interrupted `issue`, the key file may already have the new key. That must not
+        // overwrite a previous key that was saved.
+        if key_matches(server, &cert) || !previous_key.exists() {
             files::write(&previous_key, &key, Readable::ByOwner)?;
         }
         files::write(&previous_cert, &cert, Readable::ByAll)?;
@@ -224,7 +245,7 @@ mod tests {
     use crate::init::{ClusterSpec, init, load_authority, reissue, renew};
     use chatty_runtime::system::file_owner::as_owner_of;
 
-    /// A cluster, and one of its servers.
+    /// Creates a cluster. Returns its folder, and that of the server `s2`.
     fn create_cluster() -> (TempDir, ServerLayout) {
         let dir = TempDir::new().unwrap();
         init(dir.path(), &ClusterSpec::default()).unwrap();
@@ -232,12 +253,13 @@ mod tests {
         (dir, server)
     }
 
-    fn read(server: &ServerLayout) -> [String; 2] {
+    /// Reads the server's certificate and key, in that order.
+    fn read_pair(server: &ServerLayout) -> [String; 2] {
         [server.cert(), server.key()].map(|file| fs::read_to_string(file).unwrap())
     }
 
     fn identity(server: &ServerLayout) -> Identity {
-        identity_of(&read(server)[0]).unwrap().0
+        identity_of(&read_pair(server)[0]).unwrap().0
     }
 
     /// Creates a data folder as a first start would.
@@ -246,26 +268,28 @@ mod tests {
         fs::create_dir(server.data().join("db")).unwrap();
     }
 
-    fn bring_back(server: &ServerLayout, kind: &str) {
-        let [former, now] = [format!("server.0.{kind}"), format!("server.{kind}")];
-        fs::rename(server.dir.join(former), server.dir.join(now)).unwrap();
+    /// Moves the saved certificate (`pem`) or key (`key`) of generation 0 back into place.
+    fn restore_first_generation(server: &ServerLayout, extension: &str) {
+        let saved = server.dir.join(format!("server.0.{extension}"));
+        let current = server.dir.join(format!("server.{extension}"));
+        fs::rename(saved, current).unwrap();
     }
 
     #[test]
     fn restored_pair_is_kept_if_it_matches_the_data() {
         let (dir, s2) = create_cluster();
-        let first = read(&s2);
+        let first = read_pair(&s2);
         write_data(&s2);
         reissue(dir.path(), "s2").unwrap();
-        bring_back(&s2, "pem");
-        bring_back(&s2, "key");
+        restore_first_generation(&s2, "pem");
+        restore_first_generation(&s2, "key");
 
         init(dir.path(), &ClusterSpec::default()).unwrap();
-        assert_eq!(read(&s2), first);
+        assert_eq!(read_pair(&s2), first);
 
         let renewed = renew(dir.path(), &["s2".to_owned()], SERVER_VALIDITY).unwrap();
         assert_eq!(renewed, [identity_of(&first[0]).unwrap().0]);
-        assert_eq!(read(&s2)[1], first[1]);
+        assert_eq!(read_pair(&s2)[1], first[1]);
     }
 
     #[test]
@@ -274,30 +298,34 @@ mod tests {
         let first = identity(&s2);
         write_data(&s2);
         reissue(dir.path(), "s2").unwrap();
-        bring_back(&s2, "pem");
+        restore_first_generation(&s2, "pem");
 
         init(dir.path(), &ClusterSpec::default()).unwrap();
 
         assert_eq!(identity(&s2), first);
-        let repaired = read(&s2);
-        assert!(has_key(&s2, &repaired[0]));
+        let repaired = read_pair(&s2);
+        assert!(key_matches(&s2, &repaired[0]));
 
         reissue(dir.path(), "s2").unwrap();
-        let backups = ["server.0.pem", "server.0.key"].map(|file| s2.dir.join(file));
-        assert_eq!(backups.map(|file| fs::read_to_string(file).unwrap()), repaired, "of one pair");
+        let saved_files = ["server.0.pem", "server.0.key"].map(|file| s2.dir.join(file));
+        assert_eq!(
+            saved_files.map(|file| fs::read_to_string(file).unwrap()),
+            repaired,
+            "the saved certificate and key belong together"
+        );
     }
 
     #[test]
     fn second_init_renews_an_expiring_certificate_with_the_same_key() {
         let (dir, s2) = create_cluster();
-        let [_, key] = read(&s2);
+        let [_, key] = read_pair(&s2);
         renew(dir.path(), &["s2".to_owned()], Duration::from_hours(24)).unwrap();
 
         init(dir.path(), &ClusterSpec::default()).unwrap();
 
-        let [cert, after] = read(&s2);
+        let [cert, key_after] = read_pair(&s2);
         assert!(identity_of(&cert).unwrap().1.remaining(SystemTime::now()) > RENEW_BELOW);
-        assert_eq!(after, key, "who copies the certificate to the server copies no key");
+        assert_eq!(key_after, key, "the key stays, so only the certificate needs to be copied");
     }
 
     #[test]
@@ -307,34 +335,36 @@ mod tests {
         }
         let (dir, s2) = create_cluster();
         let layout = Layout::of(dir.path());
-        let before = read(&s2);
+        let before = read_pair(&s2);
         let authority = load_authority(&layout).unwrap();
         let newest = identity(&s2);
+
+        // Give the folders to the user `nobody`, who then repairs. The key still belongs to root.
         for folder in [dir.path(), &layout.servers(), &s2.dir] {
             chown(folder, Some(65534), Some(65534)).unwrap();
         }
-        let outcome = as_owner_of(&s2.dir, || repair(&layout, &authority, &newest)).unwrap();
-        assert_eq!((outcome, read(&s2)), (None, before));
+        let note = as_owner_of(&s2.dir, || repair(&layout, &authority, &newest)).unwrap();
+        assert_eq!((note, read_pair(&s2)), (None, before));
     }
 
     #[test]
     fn restored_pair_without_data_is_replaced_and_saved() {
         let (dir, s2) = create_cluster();
-        let first = read(&s2);
+        let first = read_pair(&s2);
         let newest = reissue(dir.path(), "s2").unwrap();
-        bring_back(&s2, "pem");
-        bring_back(&s2, "key");
+        restore_first_generation(&s2, "pem");
+        restore_first_generation(&s2, "key");
 
         let layout = Layout::of(dir.path());
-        let outcome = repair(&layout, &load_authority(&layout).unwrap(), &newest).unwrap().unwrap();
+        let note = repair(&layout, &load_authority(&layout).unwrap(), &newest).unwrap().unwrap();
 
         assert_eq!(identity(&s2), newest);
-        let backups = ["server.0.pem", "server.0.key"].map(|file| s2.dir.join(file));
-        assert!(outcome.ends_with(&format!(
+        let saved_files = ["server.0.pem", "server.0.key"].map(|file| s2.dir.join(file));
+        assert!(note.ends_with(&format!(
             "kept as {} and {}",
-            backups[0].display(),
-            backups[1].display()
+            saved_files[0].display(),
+            saved_files[1].display()
         )));
-        assert_eq!(backups.map(|file| fs::read_to_string(file).unwrap()), first);
+        assert_eq!(saved_files.map(|file| fs::read_to_string(file).unwrap()), first);
     }
 }

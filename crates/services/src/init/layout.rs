@@ -1,5 +1,12 @@
-//! The paths of the files in a cluster's folder, and in each server's folder inside it. The parent
-//! module shows the whole tree.
+//! The paths of the files in a cluster's folder, and in each server's folder inside it.
+//!
+//! ```text
+//! DIR/                 described by `Layout`
+//! DIR/authority/       the files of the authority, the cluster's own certificate authority
+//! DIR/servers/NAME/    described by `ServerLayout`: everything that one server needs
+//! ```
+//!
+//! Most methods only build a path, and don't check that it exists.
 
 use std::path::{Path, PathBuf};
 
@@ -14,7 +21,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// The layout of this folder.
+    /// The layout of a cluster whose folder is `dir`.
     pub fn of(dir: &Path) -> Self {
         Self { dir: dir.to_owned() }
     }
@@ -39,34 +46,35 @@ impl Layout {
         self.authority_dir().join("authority.key")
     }
 
-    /// The record of issued certificates.
+    /// The record of the newest identity that was issued for each server.
     pub fn record(&self) -> PathBuf {
         self.authority_dir().join("cluster.toml")
     }
 
     /// A copy of a server's certificate, so that a backup of the authority's folder is enough to
     /// renew it.
-    pub(super) fn issued(&self, name: &ServerName) -> PathBuf {
+    pub(super) fn cert_copy(&self, name: &ServerName) -> PathBuf {
         self.authority_dir().join(format!("server-{name}.pem"))
     }
 
-    /// A marker that exists until the owner link has been printed.
+    /// A marker file that exists until a new cluster's owner link has been printed. Whoever opens
+    /// that link first becomes the cluster's owner.
     pub(super) fn owner_link_pending(&self) -> PathBuf {
         self.authority_dir().join("owner.untold")
     }
 
-    /// The state of the cluster's adoption.
+    /// The progress of `chatty-server adopt`, which hands the authority to the servers.
     pub(super) fn adoption(&self) -> PathBuf {
         self.authority_dir().join("adoption.json")
     }
 
-    /// Whether `adopt` has begun to hand the authority to the servers.
+    /// Whether `chatty-server adopt` has begun.
     #[doc(hidden)]
     pub fn is_adopted(&self) -> bool {
         self.adoption().exists()
     }
 
-    /// The key of the session tokens.
+    /// The key that signs session tokens.
     pub fn token_key(&self) -> PathBuf {
         self.dir.join("token.key")
     }
@@ -76,7 +84,7 @@ impl Layout {
         self.dir.join("client.toml")
     }
 
-    /// Where the servers' folders are.
+    /// The folder that contains the servers' folders.
     pub fn servers(&self) -> PathBuf {
         self.dir.join("servers")
     }
@@ -110,10 +118,14 @@ impl ServerLayout {
         self.dir.join("server.key")
     }
 
-    /// Where the certificate and the key of an earlier generation are kept.
-    pub(super) fn previous_pair(&self, former: Generation) -> (PathBuf, PathBuf) {
-        let file = |kind| self.dir.join(format!("server.{former}.{kind}"));
-        (file("pem"), file("key"))
+    /// The certificate of an earlier generation, saved when the server gets a new identity.
+    pub(super) fn previous_cert(&self, generation: Generation) -> PathBuf {
+        self.dir.join(format!("server.{generation}.pem"))
+    }
+
+    /// The private key that belongs to [`Self::previous_cert`].
+    pub(super) fn previous_key(&self, generation: Generation) -> PathBuf {
+        self.dir.join(format!("server.{generation}.key"))
     }
 
     /// A copy of the authority's certificate.
@@ -121,7 +133,7 @@ impl ServerLayout {
         self.dir.join("authority.pem")
     }
 
-    /// A copy of the key of the session tokens.
+    /// A copy of the key that signs session tokens.
     pub fn token_key(&self) -> PathBuf {
         self.dir.join("token.key")
     }
@@ -131,7 +143,8 @@ impl ServerLayout {
         self.dir.join("data")
     }
 
-    /// The data folder that the configuration names, or else the default one.
+    /// The data folder that the server's configuration names. If that can't be loaded, this is the
+    /// default data folder.
     #[doc(hidden)]
     pub fn configured_data(&self) -> PathBuf {
         match config::load(&self.config()) {
@@ -140,7 +153,7 @@ impl ServerLayout {
         }
     }
 
-    /// Whether the server has run here, and was not wiped since.
+    /// Whether the server has a database, which means that it has run here and was not wiped since.
     #[doc(hidden)]
     pub fn has_data(&self) -> bool {
         data_dir::database(&self.configured_data()).exists()

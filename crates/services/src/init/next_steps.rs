@@ -1,4 +1,5 @@
-//! The instructions printed after `init`.
+//! The instructions that `chatty-server init` prints after it has created a cluster's folder. They
+//! give the commands that start the servers and a client, ready to be pasted into a shell.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -15,6 +16,7 @@ pub fn next_steps(cluster: &Cluster, program: &Path) -> String {
         how_to_start_elsewhere(cluster)
     };
 
+    // The client program is expected beside the server program.
     let client = quoted(&program.with_file_name("chatty"));
     text.push_str(&format!(
         "Then start chatting:\n  {client} --cluster {}",
@@ -27,6 +29,7 @@ fn is_loopback(addr: &str) -> bool {
     addr.parse::<SocketAddr>().is_ok_and(|addr| addr.ip().is_loopback())
 }
 
+/// The instructions for servers that all run on this machine.
 fn how_to_start_here(cluster: &Cluster, program: &Path) -> String {
     let mut text = "Next, start each server, in a terminal of its own:\n".to_owned();
     for server in &cluster.servers {
@@ -36,6 +39,7 @@ fn how_to_start_here(cluster: &Cluster, program: &Path) -> String {
     text
 }
 
+/// The instructions for servers that run on other machines.
 fn how_to_start_elsewhere(cluster: &Cluster) -> String {
     let mut text = "Next, copy each server's folder to its machine:\n".to_owned();
     for server in &cluster.servers {
@@ -45,7 +49,7 @@ fn how_to_start_elsewhere(cluster: &Cluster) -> String {
     text + "and start it there:\n  chatty-server run --config FOLDER/server.toml\n"
 }
 
-/// Quotes a path for the shell.
+/// Formats a path as one word for the shell. It adds single quotes only if they are needed.
 #[doc(hidden)]
 pub fn quoted(path: &Path) -> String {
     let path = path.display().to_string();
@@ -53,6 +57,8 @@ pub fn quoted(path: &Path) -> String {
     if !path.is_empty() && path.chars().all(is_plain) {
         path
     } else {
+        // Nothing can be escaped inside single quotes. So a quote in the path becomes `'\''`, which
+        // closes the quotes, adds an escaped quote, and opens them again.
         format!("'{}'", path.replace('\'', r"'\''"))
     }
 }
@@ -67,17 +73,17 @@ mod tests {
     #[test]
     fn steps_differ_for_local_and_remote_servers() {
         let dir = TempDir::new().unwrap();
-        let here = init(&dir.path().join("my cluster"), &ClusterSpec::default()).unwrap();
-        let steps = next_steps(&here, Path::new("target/release/chatty-server"));
+        let local = init(&dir.path().join("my cluster"), &ClusterSpec::default()).unwrap();
+        let steps = next_steps(&local, Path::new("target/release/chatty-server"));
         let config = dir.path().join("my cluster/servers/s3/server.toml");
         let command = format!("  target/release/chatty-server run --config '{}'", config.display());
         assert!(steps.lines().any(|line| line == command), "{steps}");
         assert!(steps.contains("\n  target/release/chatty --cluster '"), "{steps}");
 
         let named = vec![("s1".to_owned(), "10.0.0.1:7400".to_owned())];
-        let there = ClusterSpec { named, ..ClusterSpec::default() };
-        let there = init(&dir.path().join("there"), &there).unwrap();
-        let steps = next_steps(&there, Path::new("chatty-server"));
+        let spec = ClusterSpec { named, ..ClusterSpec::default() };
+        let remote = init(&dir.path().join("there"), &spec).unwrap();
+        let steps = next_steps(&remote, Path::new("chatty-server"));
         assert!(steps.contains("there/servers/s1 (reachable at 10.0.0.1:7400)"), "{steps}");
     }
 }

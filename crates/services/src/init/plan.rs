@@ -1,5 +1,8 @@
-//! What `init` or `up` was asked to create: which servers ([`ClusterSpec`]), with which settings
-//! ([`Setup`]). Both can be checked against a cluster that already exists.
+//! What `chatty-server init` or `up` was asked to create: which servers ([`ClusterSpec`]), with
+//! which settings ([`Setup`]).
+//!
+//! Both commands can be repeated on the same folder. The requested servers and guest setting are
+//! then checked against the cluster that exists.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
@@ -17,7 +20,8 @@ pub const SERVERS: u16 = 3;
 #[doc(hidden)]
 pub const PORT: u16 = 7400;
 
-/// The requested cluster. Omitted values match any existing cluster.
+/// The requested servers. An omitted value gets its default in a new cluster, and matches any
+/// existing cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterSpec {
     /// The number of local servers, on consecutive ports.
@@ -29,7 +33,7 @@ pub struct ClusterSpec {
 }
 
 impl ClusterSpec {
-    /// The servers of a new cluster.
+    /// The validated names and addresses that a new cluster would have.
     pub(super) fn servers(&self) -> Result<Vec<ServerAddr>, InitError> {
         let raw = if self.named.is_empty() { self.local_servers()? } else { self.named_servers() };
         config::servers(&raw).map_err(|error| InitError::InvalidRequest(error.what))
@@ -61,35 +65,41 @@ impl ClusterSpec {
             .collect()
     }
 
-    /// Checks that an existing cluster matches the request.
-    pub(super) fn check_against(&self, dir: &Path, held: &[ServerAddr]) -> Result<(), InitError> {
-        let differs = |requested: String| {
+    /// Checks that the `existing` servers of the cluster in `dir` match the request.
+    pub(super) fn check_against(
+        &self,
+        dir: &Path,
+        existing: &[ServerAddr],
+    ) -> Result<(), InitError> {
+        let mismatch = |requested: String| {
             Err(InitError::Differs {
                 dir: dir.to_owned(),
-                is: describe(held),
+                is: describe(existing),
                 asked: requested,
                 what: "omit the options, or use another --dir",
             })
         };
         if !self.named.is_empty() {
             let requested = self.servers()?;
-            return if requested == held { Ok(()) } else { differs(describe(&requested)) };
+            return if requested == existing { Ok(()) } else { mismatch(describe(&requested)) };
         }
 
         if let Some(count) = self.count
-            && usize::from(count) != held.len()
+            && usize::from(count) != existing.len()
         {
-            let servers = if count == 1 { "server" } else { "servers" };
-            return differs(format!("{count} {servers}"));
+            let noun = if count == 1 { "server" } else { "servers" };
+            return mismatch(format!("{count} {noun}"));
         }
 
         let Some(base_port) = self.base_port else { return Ok(()) };
-        let count = u16::try_from(held.len()).ok();
+
+        // Compare with a new cluster of the same size that starts at the requested port.
+        let count = u16::try_from(existing.len()).ok();
         let requested = Self { count, ..self.clone() }.servers()?;
-        if requested == held {
+        if requested == existing {
             Ok(())
         } else {
-            differs(format!("servers starting at port {base_port}"))
+            mismatch(format!("servers starting at port {base_port}"))
         }
     }
 }
@@ -98,27 +108,32 @@ impl ClusterSpec {
 #[derive(Clone, Copy, Debug, Default)]
 #[doc(hidden)]
 pub struct Setup {
-    /// Whether people without an invitation may join, both with programs and in the web app.
+    /// Whether people without an invitation may join, both with client programs and in the web app.
+    /// `None` leaves the defaults.
     pub guests: Option<GuestPolicy>,
     /// Whether the servers are about to be started from this folder, so that each needs its
     /// private key here.
     pub starts_here: bool,
-    /// If the servers serve IRC, how far each one's IRC port is above its UDP port.
+    /// How far each server's IRC port is above its UDP port, or `None` for no IRC.
     pub irc_offset: Option<u16>,
 }
 
 impl Setup {
-    /// The text of a new configuration, with the settings that were asked for.
+    /// Adds the requested settings to the `template` of a new `server.toml`, and returns the text.
+    /// `listen` is the server's UDP address.
     pub(super) fn configure(self, mut template: String, listen: SocketAddr) -> String {
-        if let Some(port) = self.irc_offset.and_then(|offset| listen.port().checked_add(offset)) {
+        if let Some(offset) = self.irc_offset
+            && let Some(irc_port) = listen.port().checked_add(offset)
+        {
             template +=
-                &format!("\n[irc]\nlisten = [\"{}\"]\n", SocketAddr::new(listen.ip(), port));
+                &format!("\n[irc]\nlisten = [\"{}\"]\n", SocketAddr::new(listen.ip(), irc_port));
         }
 
         let Some(guests) = self.guests else { return template };
         let line = guests_line(guests);
 
-        // The template has each default as a commented-out line, which the setting replaces.
+        // The template shows `guests` at the top and in `[web]`, each as a commented-out line with
+        // its default. Replace such a line, whichever value it has.
         for default in [GuestPolicy::Allowed, GuestPolicy::Refused] {
             let commented_out = format!("\n# {}\n", guests_line(default));
             template = template.replace(&commented_out, &format!("\n{line}\n"));
@@ -130,10 +145,10 @@ impl Setup {
     pub(super) fn check_guests(
         self,
         layout: &Layout,
-        held: &[ServerAddr],
+        existing: &[ServerAddr],
     ) -> Result<(), InitError> {
         let Some(guests) = self.guests else { return Ok(()) };
-        let files = held.iter().map(|server| layout.server(&server.name).config());
+        let files = existing.iter().map(|server| layout.server(&server.name).config());
         for file in files.filter(|file| file.exists()) {
             let config = config::load(&file)?;
             if config.guests != guests || config.web.guests != guests {
@@ -149,6 +164,7 @@ impl Setup {
     }
 }
 
+/// The line of `server.toml` that sets this policy.
 const fn guests_line(guests: GuestPolicy) -> &'static str {
     match guests {
         GuestPolicy::Allowed => "guests = \"yes\"",
@@ -156,17 +172,21 @@ const fn guests_line(guests: GuestPolicy) -> &'static str {
     }
 }
 
+/// Describes servers for an error message, as in `1 server (s1 at 127.0.0.1:7400)`.
 fn describe(servers: &[ServerAddr]) -> String {
-    let named: Vec<_> = servers.iter().map(|s| format!("{} at {}", s.name, s.addr)).collect();
+    let named: Vec<_> =
+        servers.iter().map(|server| format!("{} at {}", server.name, server.addr)).collect();
     match servers.len() {
         1 => format!("1 server ({})", named.join(", ")),
         count => format!("{count} servers ({})", named.join(", ")),
     }
 }
 
-/// Returns the listen address for a server at `addr`. For a host name that is the dual-stack
-/// wildcard, since the name may resolve to both IPv4 and IPv6.
-pub(super) fn listen(addr: &str) -> SocketAddr {
+/// Returns the address to listen on, for a server that is reached at `addr`.
+///
+/// If `addr` is an IP address and a port, that is `addr` itself. For a host name it is the
+/// dual-stack wildcard `[::]`, since the name may resolve to both IPv4 and IPv6.
+pub(super) fn listen_address(addr: &str) -> SocketAddr {
     addr.parse().unwrap_or_else(|_| {
         let port = addr.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
         SocketAddr::from((Ipv6Addr::UNSPECIFIED, port.unwrap_or(PORT)))
