@@ -1,7 +1,11 @@
-//! Logging to standard error, as text or JSON lines, each with the server's name.
+//! The server's log: lines of text or JSON on standard error, each with the server's name.
 //!
-//! A running server writes to standard error and standard output only through this module, which
-//! never blocks.
+//! A write to standard error blocks if nobody reads it, which must not stall the server. So each
+//! line goes into a bounded queue, and a separate *writer thread* writes it out. A running server
+//! writes to standard error and standard output only through this module.
+//!
+//! Most lines come from the `tracing` macros, through the logger that `start` installs. Panics,
+//! [`announce`] and `write_stderr` bypass that logger and its level, but use the same queue.
 
 mod queue;
 
@@ -22,15 +26,18 @@ use crate::config::{LogConfig, LogFormat};
 use crate::system::systemd;
 use queue::{Entry, Queue};
 
-/// How long an exiting process waits for its log to be written.
+/// How long [`flush`] waits for the queued lines to be written.
 const FLUSH_LIMIT: Duration = Duration::from_secs(1);
 
 /// The log of this process, once [`start`] has run.
 static LOG: OnceLock<Log> = OnceLock::new();
 
+/// What the functions of this module need once logging has started.
 struct Log {
     server: ServerName,
     format: LogFormat,
+    /// The current log level, as the configuration gives it, such as
+    /// `warn,chatty_server::links=debug`.
     level: Mutex<String>,
     set_filter: SetFilter,
     queue: Queue,
@@ -47,26 +54,27 @@ pub(crate) fn start(name: &ServerName, config: &LogConfig) -> io::Result<()> {
     let server = name.clone();
     let format = config.format;
     let queue = Queue::start(move |entry| write_entry(&server, format, entry))?;
-    let lines = tracing_subscriber::fmt()
-        .with_env_filter(filter(&config.level))
+    let builder = tracing_subscriber::fmt()
+        .with_env_filter(build_filter(&config.level))
         .with_target(false)
-        // Otherwise it would report write errors on standard error, and panic when that fails too.
+        // Otherwise the logger would report write errors on standard error, and panic when that
+        // fails too.
         .log_internal_errors(false);
 
     // The two formats have different types, so each arm installs its own logger.
     let installed = match config.format {
         LogFormat::Human => {
-            let lines = lines
+            let builder = builder
                 .with_ansi(io::stderr().is_terminal())
                 .with_timer(NamedTimer(name.clone()))
                 .with_writer(QueueWriter { queue: queue.clone(), json_head: None })
                 .with_filter_reloading();
-            let handle = lines.reload_handle();
-            let set: SetFilter = Box::new(move |filter| handle.reload(filter).is_ok());
-            lines.try_init().map(|()| set)
+            let handle = builder.reload_handle();
+            let set_filter: SetFilter = Box::new(move |filter| handle.reload(filter).is_ok());
+            builder.try_init().map(|()| set_filter)
         }
         LogFormat::Json => {
-            let lines = lines
+            let builder = builder
                 .json()
                 .flatten_event(true)
                 .with_writer(QueueWriter {
@@ -74,9 +82,9 @@ pub(crate) fn start(name: &ServerName, config: &LogConfig) -> io::Result<()> {
                     json_head: Some(format!("{{\"server\":\"{name}\",")),
                 })
                 .with_filter_reloading();
-            let handle = lines.reload_handle();
-            let set: SetFilter = Box::new(move |filter| handle.reload(filter).is_ok());
-            lines.try_init().map(|()| set)
+            let handle = builder.reload_handle();
+            let set_filter: SetFilter = Box::new(move |filter| handle.reload(filter).is_ok());
+            builder.try_init().map(|()| set_filter)
         }
     };
 
@@ -107,39 +115,43 @@ fn install_panic_hook() {
 /// nowhere to report them.
 fn write_entry(server: &ServerName, format: LogFormat, entry: Entry) {
     let _ = match entry {
-        Entry::Stderr(line) => write_line(&line),
+        Entry::Stderr(line) => write_unqueued(&line),
         Entry::Stdout(line) => io::stdout().write_all(&line),
         Entry::Dropped(count) => {
             let message =
                 format!("{count} log lines were dropped: the log is not read fast enough");
+
+            // This warning is formatted by hand, to look like the logger's lines.
             let line = match format {
                 LogFormat::Human => {
                     timestamp().map(|now| format!("{now} {server}  WARN {message}"))
                 }
-                LogFormat::Json => line(server, "WARN", &message),
+                LogFormat::Json => format_json(server, "WARN", &message),
             };
-            write_line((line.unwrap_or(message) + "\n").as_bytes())
+            write_unqueued((line.unwrap_or(message) + "\n").as_bytes())
         }
     };
 }
 
-/// Writes a line directly to standard error, with a priority prefix if systemd needs one.
-fn write_line(line: &[u8]) -> io::Result<()> {
+/// Writes a line directly to standard error, which may block. Under systemd, the line gets a prefix
+/// that gives its priority, if it needs one.
+fn write_unqueued(line: &[u8]) -> io::Result<()> {
     io::stderr().write_all(&[systemd::priority_prefix(line).as_bytes(), line].concat())
 }
 
-/// Prints a line on standard output, whatever the log level is.
+/// Prints a line on standard output, whatever the log level is. Does nothing before logging has
+/// started.
 pub fn announce(message: String) {
     let Some(log) = LOG.get() else { return };
     let line = json_line("INFO", &message).unwrap_or(message) + "\n";
     log.queue.push(Entry::Stdout(line.into_bytes()));
 }
 
-/// Writes a line on standard error, whatever the log level is. Once the log has started, this waits
-/// no longer than [`FLUSH_LIMIT`].
+/// Writes a line on standard error, whatever the log level is, and waits until it is written. Once
+/// logging has started, the wait lasts at most [`FLUSH_LIMIT`].
 pub(crate) fn write_stderr(line: impl fmt::Display) {
     let Some(log) = LOG.get() else {
-        let _ = write_line(format!("{line}\n").as_bytes());
+        let _ = write_unqueued(format!("{line}\n").as_bytes());
         return;
     };
     log.queue.push(Entry::Stderr(format!("{line}\n").into_bytes()));
@@ -157,43 +169,53 @@ pub(crate) fn flush() {
 pub(crate) fn set_level(level: &str) -> bool {
     let Some(log) = LOG.get() else { return false };
     let mut current = log.level.lock().unwrap_or_else(PoisonError::into_inner);
-    if *current == level || !(log.set_filter)(filter(level)) {
+    if *current == level {
         return false;
     }
-    level.clone_into(&mut current);
-    true
+
+    let is_set = (log.set_filter)(build_filter(level));
+    if is_set {
+        level.clone_into(&mut current);
+    }
+    is_set
 }
 
-fn filter(level: &str) -> EnvFilter {
+/// Converts a log level into the logger's filter. An invalid level gives the default filter.
+fn build_filter(level: &str) -> EnvFilter {
     // quinn_udp logs failed sends. Such a failure only means that the peer is down, which is
     // logged elsewhere.
     EnvFilter::try_new(format!("quinn_udp=error,{}", for_all_crates(level))).unwrap_or_default()
 }
 
-/// Expands each directive for `chatty_server` in a log level to all three crates of the server.
+/// Applies each directive for `chatty_server` in a log level to all three crates of the server. For
+/// example, `chatty_server::links=debug` also yields `chatty_services::links=debug` and
+/// `chatty_runtime::links=debug`.
 fn for_all_crates(level: &str) -> String {
-    let expand = |part: &str| match part.strip_prefix("chatty_server") {
-        Some(rest) => format!("{part},chatty_services{rest},chatty_runtime{rest}"),
-        None => part.to_owned(),
+    let expand = |directive: &str| match directive.strip_prefix("chatty_server") {
+        Some(rest) => format!("{directive},chatty_services{rest},chatty_runtime{rest}"),
+        None => directive.to_owned(),
     };
     level.split(',').map(expand).collect::<Vec<_>>().join(",")
 }
 
 /// Formats a message that bypasses the logger as a JSON object, without a newline. Returns `None`
-/// if the log format is text.
+/// if the log format is text, or if logging has not started.
 pub fn json_line(level: &str, message: &str) -> Option<String> {
     let log = LOG.get().filter(|log| log.format == LogFormat::Json)?;
-    line(&log.server, level, message)
+    format_json(&log.server, level, message)
 }
 
+/// The fields of a JSON line that bypasses the logger. They are named as in the logger's lines.
 #[derive(Serialize)]
-struct Line<'a> {
+struct JsonLine<'a> {
     server: &'a str,
     timestamp: String,
     level: &'a str,
     message: &'a str,
 }
 
+/// The current time, formatted as in the logger's lines. `SystemTime` is the logger's timer here,
+/// and not the type from `std`.
 fn timestamp() -> Option<String> {
     let mut timestamp = String::new();
     SystemTime.format_time(&mut Writer::new(&mut timestamp)).ok()?;
@@ -201,12 +223,12 @@ fn timestamp() -> Option<String> {
 }
 
 /// Formats a message as a JSON log line with the current time, without a newline.
-fn line(server: &ServerName, level: &str, message: &str) -> Option<String> {
+fn format_json(server: &ServerName, level: &str, message: &str) -> Option<String> {
     let timestamp = timestamp()?;
-    serde_json::to_string(&Line { server: server.as_str(), timestamp, level, message }).ok()
+    serde_json::to_string(&JsonLine { server: server.as_str(), timestamp, level, message }).ok()
 }
 
-/// Writes the time, followed by the server's name.
+/// Writes the time, followed by the server's name. That is how the name gets into each text line.
 struct NamedTimer(ServerName);
 
 impl FormatTime for NamedTimer {
@@ -216,10 +238,11 @@ impl FormatTime for NamedTimer {
     }
 }
 
-/// Passes formatted lines to the queue.
+/// The logger's output, which passes each formatted line to the queue.
 struct QueueWriter {
     queue: Queue,
-    /// Replaces the opening brace of a JSON line, to put the server's name before the other fields.
+    /// The text that replaces the opening brace of a JSON line, such as `{"server":"s1",`. It puts
+    /// the server's name before the other fields. `None` if the log format is text.
     json_head: Option<String>,
 }
 
@@ -255,8 +278,8 @@ mod tests {
 
     #[test]
     fn level_of_chatty_server_applies_to_all_its_crates() {
-        let subscriber =
-            tracing_subscriber::fmt().with_env_filter(filter("warn,chatty_server::links=debug"));
+        let subscriber = tracing_subscriber::fmt()
+            .with_env_filter(build_filter("warn,chatty_server::links=debug"));
         tracing::subscriber::with_default(subscriber.finish(), || {
             assert!(
                 tracing::enabled!(target: "chatty_runtime::links::dial", tracing::Level::DEBUG)
@@ -269,7 +292,7 @@ mod tests {
     #[test]
     fn direct_message_is_one_json_object_with_the_log_fields() {
         let text = "it \"failed\"\nand has two lines";
-        let line = line(&ServerName::new("s1").unwrap(), "ERROR", text).unwrap();
+        let line = format_json(&ServerName::new("s1").unwrap(), "ERROR", text).unwrap();
         assert!(line.starts_with("{\"server\":\"s1\",\"timestamp\":\"2"), "{line}");
         assert!(!line.contains('\n'), "{line}");
         let object: serde_json::Value = serde_json::from_str(&line).unwrap();

@@ -1,9 +1,16 @@
 //! Health checks and Prometheus metrics. See `docs/operate/monitoring.md`.
 //!
-//! Once a second, the monitor looks for this server's problems (`conditions`) and passes those that
-//! have outlasted their grace period (`tracker`) to the replica, which shares them with the
-//! cluster. A problem is something that a person must act on. The replica is the server's state
-//! machine, which the monitor queries through its inbox.
+//! A *problem* is something that a person must act on. A *warning* is a problem that can wait. Once
+//! a second, the [`Monitor`] runs a check:
+//!
+//! 1. It takes *readings*. The [`Observation`] comes from the replica, which is the server's state
+//!    machine and is queried through its inbox. The [`Host`] has everything else, such as the disk
+//!    space and the status of other services.
+//! 2. `conditions` lists what is wrong according to those readings.
+//! 3. `tracker` keeps only the conditions that have outlasted their grace period.
+//! 4. The replica gets those as this server's problems, and shares them with the cluster. It also
+//!    shares the [`Findings`], which are this server's warnings and a few facts that its peers need
+//!    for their own checks.
 
 mod addresses;
 mod code;
@@ -53,20 +60,28 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 #[derive(Clone)]
 pub(crate) struct Monitor {
     inbox: InboxSender,
+    /// The server's data folder.
     data: PathBuf,
+    /// The free bytes below which the server rejects messages.
     disk_reserve: u64,
-    settings: Settings,
+    /// The settings from the configuration file that all servers should agree on. Settings that are
+    /// stored for the whole cluster override them.
+    configured_settings: Settings,
     search: SearchIndex,
+    /// The counters and gauges that other parts of the server update, for the metrics.
     measurements: Measurements,
     pub(crate) push_rejections: Rejections,
     pub(crate) email_failure: LastFailure,
     pub(crate) bind_failures: BindFailures,
     pub(crate) is_sso_failing: watch::Sender<bool>,
     pub(crate) backups: watch::Sender<BackupStatus>,
+    /// What `chatty-server serve` has found wrong while looking for its peers, if anything.
     pub(crate) peer_problem: watch::Sender<Option<PeerProblem>>,
     /// The linked servers that don't answer this server's probes of their addresses.
     unanswered: watch::Sender<Vec<ServerName>>,
+    /// Whether a reverse proxy has connected to the web app, and whether it is trusted.
     pub(crate) proxy: watch::Sender<ProxyState>,
+    /// The result of the latest check, which the metrics report.
     last_check: Arc<Mutex<Check>>,
 }
 
@@ -80,15 +95,27 @@ struct Check {
 
 /// What a check reads before it looks for problems.
 struct Readings {
-    server: Observation,
+    observation: Observation,
     host: Host,
-    /// What this server shares with its peers besides its problems.
+    /// What this server shares with its peers besides its problems. The warnings are added later.
     findings: Findings,
+}
+
+/// The part of the readings that comes from the file system.
+#[derive(Default)]
+struct MachineReadings {
+    /// The space on the data volume, or `None` if the system does not say.
+    disk: Option<DiskSpace>,
+    /// The servers that a restore or a replacement of the keys has left behind.
+    former_servers: FormerServers,
+    /// The names of the system's limits that are nearly reached.
+    scarce: Vec<&'static str>,
 }
 
 /// What the peers have reported in their [`Findings`].
 struct PeerReports {
-    /// Whether a peer that this server relies on has a recent off-site copy of a backup.
+    /// Whether a peer has a recent off-site copy of a backup. Peers at other sites without a vote
+    /// don't count.
     has_offsite_copy: bool,
     /// The findings of the peers at this server's site.
     at_site: BTreeMap<ServerName, Findings>,
@@ -105,8 +132,9 @@ impl PeerReports {
         Self { has_offsite_copy, at_site: peers }
     }
 
-    /// Whether every other peer at this site also gets no answer at the named server's address.
-    fn confirm_unanswered(&self, name: &ServerName) -> bool {
+    /// Whether every peer at this site, apart from the named server itself, gets no answer at that
+    /// server's address.
+    fn all_find_unanswered(&self, name: &ServerName) -> bool {
         self.at_site.iter().all(|(prober, peer)| prober == name || peer.unanswered.contains(name))
     }
 }
@@ -117,7 +145,7 @@ impl Monitor {
             inbox,
             data: config.data.clone(),
             disk_reserve: config.disk_reserve,
-            settings: config.shared_settings(),
+            configured_settings: config.shared_settings(),
             search,
             measurements: Measurements::default(),
             push_rejections: Rejections::default(),
@@ -132,7 +160,7 @@ impl Monitor {
         }
     }
 
-    /// Returns the event loop's side of the measurements.
+    /// Returns the handle through which the event loop records its measurements.
     pub(crate) fn probe(&self) -> Probe {
         Probe::new(self.measurements.clone())
     }
@@ -142,6 +170,7 @@ impl Monitor {
         self.measurements.pushes.clone()
     }
 
+    /// Returns the counters for audio and video calls.
     pub(crate) fn call_statistics(&self) -> chatty_media::Statistics {
         self.measurements.calls.clone()
     }
@@ -155,30 +184,32 @@ impl Monitor {
         self.last_check.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Checks for problems until the server stops.
+    /// Checks for problems and probes the peers' addresses, until the server stops.
+    /// `web_certificate` returns the current state of the web app's certificate.
     pub(crate) async fn run(self, web_certificate: impl Fn() -> WebCertificate) {
         tokio::select! {
-            () = self.check(web_certificate) => {}
+            () = self.check_repeatedly(web_certificate) => {}
             () = addresses::probe_peers(&self.inbox, &self.unanswered) => {}
         }
     }
 
     /// Looks for problems and reports them to the replica, until the server stops.
-    async fn check(&self, web_certificate: impl Fn() -> WebCertificate) {
+    async fn check_repeatedly(&self, web_certificate: impl Fn() -> WebCertificate) {
         let mut tracker = Tracker::default();
         let mut memory = Memory::default();
         loop {
             let Some(readings) = self.take_readings(&mut memory, &web_certificate).await else {
                 return;
             };
-            let Readings { server, host, mut findings } = readings;
+            let Readings { observation, host, mut findings } = readings;
 
-            let mut problems = tracker.update(server.uptime, conditions::find(&server, &host));
+            let conditions = conditions::find(&observation, &host);
+            let mut problems = tracker.update(observation.uptime, conditions);
             let check = Check { host, problems: problems.clone() };
-            let before = std::mem::replace(&mut *self.last_check(), check).problems;
-            log_quorum_change(&before, &problems);
+            let previous_problems = std::mem::replace(&mut *self.last_check(), check).problems;
+            log_quorum_change(&previous_problems, &problems);
 
-            // Warnings are shared as part of the findings, not as problems.
+            // Move the warnings out of `problems`, because they are shared as part of the findings.
             findings.warnings = problems
                 .extract_if(.., |problem| Code::parse(&problem.code).is_some_and(Code::is_warning))
                 .collect();
@@ -194,32 +225,33 @@ impl Monitor {
 
     /// Reads the state of the machine, the replica and the other services. Returns `None` if the
     /// server is stopping.
+    ///
+    /// `memory` has what earlier checks learnt about servers that are not always linked.
     async fn take_readings(
         &self,
         memory: &mut Memory,
         web_certificate: impl Fn() -> WebCertificate,
     ) -> Option<Readings> {
-        let data = self.data.clone();
-        let reserve = self.disk_reserve;
-        let from_disk = tokio::task::spawn_blocking(move || {
-            let disk = DiskSpace::of(&data, reserve);
-            let former = FormerServers::read(&data);
-            let scarce = host::scarce_resources(&data);
-            (disk, former, scarce)
-        });
-        let (disk, former, mut scarce) = from_disk.await.unwrap_or_default();
+        // `scarce` collects the names of the limits that are nearly reached.
+        let MachineReadings { disk, former_servers, mut scarce } = self.read_machine().await;
 
+        // A rival is a server of this chat that runs in a separate cluster. A clock lead is how far
+        // the clock of a server at another site is ahead.
         let request = self.inbox.request(|replica, _| {
             (replica.membership_mut().take_rivals(), replica.site_clock_leads())
         });
-        let (rivals, clock_leads) = request.await.unwrap_or_default();
+        let (new_rivals, clock_leads) = request.await.unwrap_or_default();
 
         let request = self
             .inbox
             .request(|replica, now| (replica.observe(now), replica.settings().stored.clone()));
-        let (mut server, stored) = request.await?;
-        for peer in &mut server.peers {
-            peer.settings = peer.settings.map(|settings| settings.overridden_by(&stored));
+        let (mut observation, cluster_settings) = request.await?;
+
+        // A peer announces the settings from its configuration file. Those that are stored for the
+        // whole cluster override them there too.
+        for peer in &mut observation.peers {
+            peer.settings =
+                peer.settings.map(|announced| announced.overridden_by(&cluster_settings));
         }
 
         let request =
@@ -240,22 +272,26 @@ impl Monitor {
         findings.has_offsite_copy = backups.has_recent_copy;
         findings.unanswered.clone_from(&self.unanswered.borrow());
 
+        // An address counts as unreachable only if the peers at this site get no answer either.
         let mut unreachable_addresses = findings.unanswered.clone();
-        unreachable_addresses.retain(|name| peer_reports.confirm_unanswered(name));
+        unreachable_addresses.retain(|name| peer_reports.all_find_unanswered(name));
+
+        let needs_offsite_copy = cluster_settings.switch(BACKUP_OFFSITE) == Some(true);
+        let has_offsite_copy = backups.has_recent_copy || peer_reports.has_offsite_copy;
 
         let host = Host {
             disk,
             recent_faults: recent_faults.unwrap_or_default(),
             scarce,
-            left_at_sites: former.at_sites,
-            with_old_keys: former.with_old_keys.into_keys().collect(),
+            left_at_sites: former_servers.at_sites,
+            with_old_keys: former_servers.with_old_keys.into_keys().collect(),
             unreachable_addresses,
-            rivals: memory.rivals(&server, rivals),
-            clock_leads: memory.clock_leads(&server, clock_leads),
+            rivals: memory.rivals(&observation, new_rivals),
+            clock_leads: memory.clock_leads(&observation, clock_leads),
             proxy: *self.proxy.borrow(),
             web_certificate: web_certificate(),
-            settings: self.settings.overridden_by(&stored),
-            files_limit: stored.number(FILES).unwrap_or(FILES_MAX),
+            settings: self.configured_settings.overridden_by(&cluster_settings),
+            files_limit: cluster_settings.number(FILES).unwrap_or(FILES_MAX),
             search_index_lag: self.search.lag(),
             paging: paging.unwrap_or_default(),
             are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),
@@ -263,17 +299,28 @@ impl Monitor {
             failed_calls: self.measurements.calls.failures_in_a_row.get(),
             bind_failures: self.bind_failures.list(),
             is_sso_failing: *self.is_sso_failing.borrow(),
-            lacks_backup_folder: stored.get(BACKUP_FOLDER).is_none(),
-            lacks_offsite_copy: stored.switch(BACKUP_OFFSITE) == Some(true)
-                && !backups.has_recent_copy
-                && !peer_reports.has_offsite_copy,
+            lacks_backup_folder: cluster_settings.get(BACKUP_FOLDER).is_none(),
+            lacks_offsite_copy: needs_offsite_copy && !has_offsite_copy,
             backups,
             peer_problem: *self.peer_problem.borrow(),
         };
-        Some(Readings { server, host, findings })
+        Some(Readings { observation, host, findings })
     }
 
-    /// The cluster's problems and warnings as this server knows them, or `None` if it is stopping.
+    /// Takes the readings that need the file system, on a blocking thread.
+    async fn read_machine(&self) -> MachineReadings {
+        let data = self.data.clone();
+        let reserve = self.disk_reserve;
+        let reading = tokio::task::spawn_blocking(move || MachineReadings {
+            disk: DiskSpace::of(&data, reserve),
+            former_servers: FormerServers::read(&data),
+            scarce: host::scarce_resources(&data),
+        });
+        reading.await.unwrap_or_default()
+    }
+
+    /// Returns the whole cluster's `(problems, warnings)` as this server knows them, or `None` if
+    /// it is stopping.
     pub(crate) async fn problems(&self) -> Option<(Vec<Problem>, Vec<Problem>)> {
         self.inbox.request(|replica, _| (replica.problems(), replica.warnings())).await
     }
@@ -298,7 +345,7 @@ fn log_quorum_change(before: &[Problem], after: &[Problem]) {
     }
 }
 
-/// Whether a problem keeps a server from copying data.
+/// Whether a problem is a lack of disk space, which keeps a server from copying the cluster's data.
 pub(crate) fn is_about_space(problem: &Problem) -> bool {
     [Code::DiskFull, Code::NoSpaceForFiles].iter().any(|code| problem.code == code.as_str())
 }

@@ -1,5 +1,9 @@
-//! A bounded queue between the threads that log and the one thread that writes, so that a stalled
-//! reader of the log never blocks the server. Lines that don't fit are dropped and counted.
+//! A bounded queue between the threads that log and the one *writer thread*, so that a stalled
+//! reader of the log never blocks the server.
+//!
+//! The writer thread takes all queued entries at once, and writes them without holding the lock.
+//! Lines that don't fit into the queue are dropped, and an [`Entry::Dropped`] in their place counts
+//! them.
 
 use std::io;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -19,13 +23,15 @@ pub(super) enum Entry {
     Dropped(u64),
 }
 
-/// The sending side. Clones share one queue.
+/// A handle to the queue. Clones share one queue.
 #[derive(Clone, Default)]
 pub(super) struct Queue(Arc<Shared>);
 
 #[derive(Default)]
 struct Shared {
     state: Mutex<State>,
+    /// Wakes the writer thread when an entry is added, and [`Queue::flush`] when the writer thread
+    /// has finished its entries.
     changed: Condvar,
 }
 
@@ -42,10 +48,12 @@ impl Queue {
     /// Starts the writer thread, which calls `write` for each entry until the process ends.
     pub(super) fn start(mut write: impl FnMut(Entry) + Send + 'static) -> io::Result<Self> {
         let queue = Self::default();
-        let writer = queue.clone();
+        let writers_queue = queue.clone();
         std::thread::Builder::new().name("log".into()).spawn(move || {
             loop {
-                writer.take().into_iter().for_each(&mut write);
+                for entry in writers_queue.next_batch() {
+                    write(entry);
+                }
             }
         })?;
         Ok(queue)
@@ -58,7 +66,7 @@ impl Queue {
             Entry::Dropped(_) => 0,
         };
 
-        let mut state = self.state();
+        let mut state = self.lock();
         // After one line was dropped, all are dropped until the writer empties the queue.
         if let Some(Entry::Dropped(count)) = state.entries.last_mut() {
             *count += 1;
@@ -75,23 +83,25 @@ impl Queue {
     /// Waits until everything is written, but no longer than `limit`.
     pub(super) fn flush(&self, limit: Duration) {
         let is_pending = |state: &mut State| state.is_writing || !state.entries.is_empty();
-        drop(self.0.changed.wait_timeout_while(self.state(), limit, is_pending));
+        // The result is the lock, which is not needed any more.
+        drop(self.0.changed.wait_timeout_while(self.lock(), limit, is_pending));
     }
 
-    /// Marks the previous entries as written, and waits for new ones.
-    fn take(&self) -> Vec<Entry> {
-        let mut state = self.state();
+    /// Marks the previous batch as written, waits until there are entries, and takes them all. Only
+    /// the writer thread calls this.
+    fn next_batch(&self) -> Vec<Entry> {
+        let mut state = self.lock();
         state.is_writing = false;
         self.0.changed.notify_all();
 
-        let filled = self.0.changed.wait_while(state, |state| state.entries.is_empty());
-        let mut state = filled.unwrap_or_else(PoisonError::into_inner);
+        let woken = self.0.changed.wait_while(state, |state| state.entries.is_empty());
+        let mut state = woken.unwrap_or_else(PoisonError::into_inner);
         state.is_writing = true;
         state.bytes = 0;
         std::mem::take(&mut state.entries)
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn lock(&self) -> MutexGuard<'_, State> {
         self.0.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -105,6 +115,7 @@ mod tests {
     const LINE_BYTES: usize = 1024;
     const WAIT: Duration = Duration::from_secs(20);
 
+    /// A line of `LINE_BYTES` bytes: the number, padded with spaces.
     fn line(number: usize) -> Entry {
         Entry::Stderr(format!("{number:LINE_BYTES$}").into_bytes())
     }
@@ -112,6 +123,8 @@ mod tests {
     #[test]
     fn a_stalled_writer_blocks_nobody_and_the_dropped_lines_are_counted_in_their_place() {
         let (written, read) = mpsc::channel();
+
+        // The writer stalls after its first entry, until `resume` is dropped.
         let (resume, stall) = mpsc::channel::<()>();
         let queue = Queue::start(move |entry| {
             written.send(entry).unwrap();
@@ -121,6 +134,7 @@ mod tests {
         queue.push(line(0));
         assert_eq!(read.recv_timeout(WAIT), Ok(line(0)));
 
+        // Fill the queue, and push seven lines too many. The first flush has to time out.
         let fitting = QUEUE_BYTES_MAX / LINE_BYTES;
         (1..=fitting + 7).for_each(|number| queue.push(line(number)));
         queue.flush(Duration::from_millis(1));

@@ -1,7 +1,14 @@
-//! The kinds of problem. Scripts and alert rules rely on their codes.
+//! The kinds of problem that the monitor reports, each with its *code*, such as `no_quorum`.
 //!
-//! The doc comments are the rows in `docs/reference/monitoring.md`, so their links are relative to that page.
+//! Scripts and alert rules rely on the codes, so those must not change. A kind that can wait is a
+//! *warning*, and leaves the cluster healthy. The sibling module `conditions` detects the problems,
+//! and sets how long each must last before it is reported.
+//!
+//! A test generates the table of problems in `docs/reference/monitoring.md` from the doc comments
+//! inside `codes!`. They are therefore written for operators, and their links are relative to that
+//! page. The list items "Reported after" and "What to do" fill the columns with those names.
 
+/// Declares the enum [`Code`] from documented entries of the form `Variant = "code",`.
 macro_rules! codes {
     ($($(#[doc = $doc:literal])+ $name:ident = $text:literal,)+) => {
         /// A kind of problem. The most urgent come first.
@@ -11,10 +18,13 @@ macro_rules! codes {
         }
 
         impl Code {
+            /// Every kind, in the order of declaration.
             pub(super) const ALL: &[Self] = &[$(Self::$name,)+];
+            /// The lines of each kind's doc comment, in the same order as `ALL`.
             #[cfg(test)]
             const DOCS: &[&[&str]] = &[$(&[$($doc),+],)+];
 
+            /// The code that operators and scripts see, such as `no_quorum`.
             pub(super) const fn as_str(self) -> &'static str {
                 match self {
                     $(Self::$name => $text,)+
@@ -200,7 +210,7 @@ codes! {
 }
 
 impl Code {
-    /// Whether it can wait, so that the cluster still counts as healthy.
+    /// Whether this kind of problem can wait, so that the cluster still counts as healthy.
     pub(super) const fn is_warning(self) -> bool {
         matches!(
             self,
@@ -212,6 +222,7 @@ impl Code {
         )
     }
 
+    /// The inverse of [`Self::as_str`]. Returns `None` for an unknown code.
     pub(super) fn parse(text: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|code| code.as_str() == text)
     }

@@ -1,7 +1,16 @@
 //! Finds everything that a person must act on, and says what they should do.
 //!
-//! A [`Condition`] is something that is wrong right now. It is reported as a problem once it has
-//! outlasted its grace period.
+//! A [`Condition`] is something that is wrong right now. The monitor calls [`find`] once a second,
+//! and reports a condition as a problem once it has outlasted its grace period. There are two
+//! inputs: the [`Observation`] is the server's replication state, and the [`Host`] has the rest,
+//! such as its disk space and the status of its services.
+//!
+//! The advice often depends on the kind of cluster or server:
+//!
+//! - A cluster without a roster has a fixed list of servers, which can't change until the operator
+//!   runs `chatty-server adopt`.
+//! - A server at a site without a vote *may be away*: it is normal for it to have no link to the
+//!   other sites for a while.
 //!
 //! Anyone who can reach a server can read these texts, so they contain no paths or public
 //! addresses. They also avoid figures that keep changing, since every change is sent to all servers
@@ -32,22 +41,24 @@ use super::code::Code;
 use super::host::{Host, PeerProblem, ProxyState};
 use crate::search::UNINDEXED_MAX;
 
-/// Enough for servers that start together to link and compare their clocks.
+/// The grace period for servers that start together to link and compare their clocks.
 const LINK_GRACE: Duration = Duration::from_secs(3);
-/// Enough for a server to restart.
+/// The grace period for a server to restart.
 const RESTART_GRACE: Duration = Duration::from_secs(5);
-/// A disk that takes longer for one write is failing.
+/// A disk that takes longer than this for one write is failing.
 const WRITE_LIMIT: Duration = Duration::from_secs(30);
-/// Enough for a repair, or for a change of voters to be closed or reverted.
+/// The grace period for faults that often end by themselves, such as a repair, a change of voters,
+/// or an outage of the mail server.
 const RECOVERY_GRACE: Duration = Duration::from_secs(120);
-/// Enough for a linked newcomer to fetch the cluster's data, for an ACME order to be retried, and
-/// for the search index to be rebuilt.
+/// The grace period for slow work: a joining server fetches the cluster's data, an order for a web
+/// certificate (ACME) is retried, or the search index is rebuilt.
 const TRANSFER_GRACE: Duration = Duration::from_mins(30);
-/// A disk is nearly full with less than this above its reserve, or with less than a tenth of its
-/// size if that is smaller.
-const DISK_MARGIN: u64 = 1 << 30;
+/// A disk is nearly full if it has fewer free bytes than this above its reserve. On a small disk,
+/// the margin is a tenth of its size instead.
+const DISK_MARGIN: u64 = 1024 * MIB;
+const MIB: u64 = 1024 * 1024;
 const DAY_MS: u64 = 86_400_000;
-/// A cluster certificate must be renewed this long before it expires.
+/// A server's certificate is reported this long before it expires.
 const RENEWAL_MS: u64 = 30 * DAY_MS;
 
 /// Something that is wrong now.
@@ -56,26 +67,30 @@ pub(super) struct Condition {
     pub(super) code: Code,
     /// The affected server.
     pub(super) server: ServerName,
-    /// How long it may last before it is a problem.
+    /// How long the condition may last before it is a problem.
     pub(super) grace: Duration,
+    /// What is wrong, in whole sentences for the operator.
     pub(super) summary: String,
+    /// What the operator should do about it.
     pub(super) action: String,
 }
 
-/// Lists what is wrong with a server, and with its peers as far as only it can tell.
+/// Lists what is wrong with this server, and what it sees to be wrong with its peers or the
+/// cluster.
 pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     let mut search = Search { server, me: &server.name, found: Vec::new() };
     search.quorum();
     search.links();
     search.disk(host);
     search.availability(&host.recent_faults);
-    search.data();
+    search.stored_events();
     search.files(host);
     search.file_limits(host);
     search.clock();
     search.site_clocks(host);
     search.proxy(host);
-    search.certificates(host);
+    search.server_certificate();
+    search.web_certificate(host);
     search.paging(host);
     search.pushes(host);
     search.emails(host);
@@ -93,8 +108,10 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.found
 }
 
-/// One search for conditions. Each method checks one subject, and adds what it finds to `found`.
+/// One search for conditions. Most methods are named after a subject, which they check, and add
+/// what they find to `found`. The child modules have more such methods.
 struct Search<'a> {
+    /// This server's state, including what it knows about its peers.
     server: &'a Observation,
     /// This server's name.
     me: &'a ServerName,
@@ -102,8 +119,8 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    /// Adds a condition about this server, without a grace period. Use the returned reference to
-    /// name another server or to set a grace period.
+    /// Adds a condition about this server, without a grace period, and returns it. The caller can
+    /// then change both, as in `self.add(…).about(peer).grace = LINK_GRACE`.
     fn add(&mut self, code: Code, summary: String, action: impl Into<String>) -> &mut Condition {
         let server = self.me.clone();
         let action = action.into();
@@ -124,12 +141,13 @@ impl<'a> Search<'a> {
 
     /// The words to put before a command that changes the servers. A cluster without a roster has
     /// to be adopted first.
-    const fn prerequisite(&self) -> &'static str {
+    const fn adopt_first(&self) -> &'static str {
         if self.server.roster.is_some() { "" } else { "`chatty-server adopt` and then " }
     }
 
-    /// The alphabetically first server of the cluster. Reports about the same server are merged,
-    /// so a condition of the whole cluster names this one, and appears only once.
+    /// The alphabetically first server of the cluster. A condition of the whole cluster names this
+    /// server. Reports with the same code and server are merged, so the condition then appears only
+    /// once, however many servers find it.
     fn first_server(&self) -> &'a ServerName {
         self.server.peers.iter().map(|peer| &peer.name).fold(self.me, Ord::min)
     }
@@ -137,12 +155,12 @@ impl<'a> Search<'a> {
     fn quorum(&mut self) {
         let server = self.server;
         let me = self.me;
-        let adopt_first = self.prerequisite();
+        let adopt_first = self.adopt_first();
         if !server.has_quorum && !server.may_be_away {
             let summary = format!(
                 "{me} can't reach a majority of the servers, so new messages are not replicated."
             );
-            let moved = match server.roster {
+            let roster_advice = match server.roster {
                 Some(_) => format!(
                     " If addresses have changed, run `chatty-server set-address`. If the servers were replaced, {}",
                     how_to_join(me)
@@ -151,17 +169,21 @@ impl<'a> Search<'a> {
             };
 
             let action = format!(
-                "Run `chatty-server start` on the other servers, or repair the network.{moved} If most of them are \
-                 permanently gone, run {adopt_first}`chatty-server recover`."
+                "Run `chatty-server start` on the other servers, or repair the network.\
+                 {roster_advice} If most of them are permanently gone, run \
+                 {adopt_first}`chatty-server recover`."
             );
             self.add(Code::NoQuorum, summary, action).grace = LINK_GRACE;
         }
     }
 
+    /// Reports the peers that should have a link to this server, but don't. Joining peers are left
+    /// to [`Self::roster_changes`].
     fn links(&mut self) {
         let server = self.server;
         let members = server.peers.iter().filter(|peer| peer.stage != Stage::Joining);
         for peer in members.filter(|peer| peer.link == LinkState::Down && peer.is_link_expected) {
+            // `away_since_ms` is set only for a peer whose absence is normal.
             match peer.away_since_ms {
                 Some(since_ms) => self.away_peer(&peer.name, since_ms),
                 None => self.unreachable_peer(&peer.name),
@@ -175,15 +197,19 @@ impl<'a> Search<'a> {
         let server = self.server;
         let me = self.me;
         let away_for = Duration::from_millis(server.time_ms.saturating_sub(since_ms));
-        if server.away_limit.is_zero() || away_for <= server.away_limit {
+        let is_unlimited = server.away_limit.is_zero();
+        if is_unlimited || away_for <= server.away_limit {
             return;
         }
 
         let summary = format!("{me} has not reached {name} since {}.", utc_minute(since_ms));
+
+        // Of the two servers, the one at the site without a vote has to join again.
+        let server_at_site = if server.may_be_away { me } else { name };
         let action = format!(
             "Check the link between the sites. If the main site has moved, {} If such an absence \
              is normal, raise the setting `sites.away_hours`.",
-            how_to_join(if server.may_be_away { me } else { name })
+            how_to_join(server_at_site)
         );
         self.add(Code::SiteAway, summary, action).about(name);
     }
@@ -191,8 +217,8 @@ impl<'a> Search<'a> {
     fn unreachable_peer(&mut self, name: &ServerName) {
         let server = self.server;
         let me = self.me;
-        let adopt_first = self.prerequisite();
-        let lost = match server.roster {
+        let adopt_first = self.adopt_first();
+        let roster_advice = match server.roster {
             Some(_) => format!(
                 " If it has moved, run `chatty-server set-address {name} HOST`. If it has lost its data, run \
                      `chatty-server join --replace {name}` on it."
@@ -200,8 +226,9 @@ impl<'a> Search<'a> {
             None => String::new(),
         };
         let action = format!(
-            "Run `chatty-server start` on {name}, or check its log and its network.{lost} If it is permanently gone, \
-                 run {adopt_first}`chatty-server remove {name}`."
+            "Run `chatty-server start` on {name}, or check its log and its network.\
+             {roster_advice} If it is permanently gone, run \
+             {adopt_first}`chatty-server remove {name}`."
         );
 
         let caveat = if server.has_quorum {
@@ -225,9 +252,11 @@ impl<'a> Search<'a> {
         }
 
         if let Some(disk) = host.disk {
-            let limit = disk.reserve.saturating_add(DISK_MARGIN.min(disk.size / 10));
-            if disk.free < limit {
-                let summary = format!("The disk of {me} has less than {} MiB free.", limit >> 20);
+            let margin = DISK_MARGIN.min(disk.size / 10);
+            let free_min = disk.reserve.saturating_add(margin);
+            if disk.free < free_min {
+                let summary =
+                    format!("The disk of {me} has less than {} MiB free.", free_min / MIB);
                 self.add(Code::DiskNearlyFull, summary, make_space);
             }
         }
@@ -241,27 +270,30 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Reports that this server has no space for uploaded files, or lacks some.
     fn files(&mut self, host: &Host) {
         let server = self.server;
         let me = self.me;
-        let files = server.files;
+        let totals = server.files;
+        let cluster_has_files = totals.files > 0;
 
         if let Some(disk) = host.disk
-            && files.files > 0
+            && cluster_has_files
             && !server.is_disk_full
         {
+            // Files are stored piece by piece, and must leave a larger reserve than messages do.
             let reserve = reserve_for_files(disk.reserve);
             if disk.free.saturating_sub(reserve) < PIECE_BYTES as u64 {
                 let summary = format!("The disk of {me} is too full to store more files.");
                 let action = format!(
                     "Free some space on the data volume of {me}, or enlarge it. Files need more than {} MiB free.",
-                    reserve >> 20
+                    reserve / MIB
                 );
                 self.add(Code::NoSpaceForFiles, summary, action);
             }
         }
 
-        if files.to_fetch > 0 {
+        if totals.to_fetch > 0 {
             let summary = format!("{me} lacks files that other servers have.");
             let action = format!(
                 "If `chatty status` shows no progress, read the log of {me}. It may be out of space, or its network \
@@ -271,13 +303,15 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Reports that the uploaded files are near the cluster's limit on their number or total size.
     fn file_limits(&mut self, host: &Host) {
         let me = self.me;
-        let files = self.server.files;
-        let limit = self.server.file_bytes_limit;
-        let is_near = |used: u64, limit: u64| used > limit - limit / 10;
+        let totals = self.server.files;
         let count_limit = host.files_limit;
-        if is_near(files.files as u64, count_limit as u64) {
+        let bytes_limit = self.server.file_bytes_limit;
+        let is_over_90_percent = |used: u64, limit: u64| used > limit - limit / 10;
+
+        if is_over_90_percent(totals.files as u64, count_limit as u64) {
             let summary =
                 format!("{me} has over 90% of the {count_limit} files that the cluster can hold.");
             self.add(
@@ -285,17 +319,19 @@ impl<'a> Search<'a> {
                 summary,
                 "Delete files, shorten the rooms' retention, or raise the setting `limits.files`.",
             );
-        } else if limit > 0 && is_near(files.bytes, limit) {
-            let limit = format_size(limit);
+        } else if bytes_limit > 0 && is_over_90_percent(totals.bytes, bytes_limit) {
+            let size = format_size(bytes_limit);
             let summary =
-                format!("The files on {me} take over 90% of the cluster's limit of {limit}.");
+                format!("The files on {me} take over 90% of the cluster's limit of {size}.");
             let action = "Delete files, shorten the rooms' retention, or raise the setting `limits.cluster_files_size`.";
             self.add(Code::FileLimitNear, summary, action);
         }
     }
 
+    /// Reports addresses that this server can't listen on, and peers that don't answer at theirs.
     fn addresses(&mut self, host: &Host) {
         if !host.bind_failures.is_empty() {
+            // Each failure is worded to follow the server's name.
             let summary = format!("{} {}.", self.me, host.bind_failures.join("; "));
             let action = "Stop the program that has the port, or correct `listen` in server.toml and restart the server.";
             self.add(Code::ListenFailing, summary, action).grace = RESTART_GRACE;
@@ -311,11 +347,14 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Reports the other limits that are nearly reached, such as those on accounts and on inodes.
     fn limits(&mut self, host: &Host) {
         if !host.scarce.is_empty() {
             let summary =
                 format!("{} has used over 90% of {}.", self.me, host.scarce.join(" and "));
-            self.add(Code::LimitNear, summary, "Raise that limit, or delete what is not needed. Change a setting with `chatty-server config set`.");
+            let action = "Raise that limit, or delete what is not needed. Change a setting with \
+                          `chatty-server config set`.";
+            self.add(Code::LimitNear, summary, action);
         }
     }
 
@@ -368,7 +407,9 @@ impl<'a> Search<'a> {
         }
     }
 
-    fn data(&mut self) {
+    /// Reports that this server's disk has lost events, or that it has seen two versions of one
+    /// log.
+    fn stored_events(&mut self) {
         let server = self.server;
         let me = self.me;
         match server.disk_health {
@@ -384,9 +425,11 @@ impl<'a> Search<'a> {
                 let summary = format!(
                     "The data of {me} was replaced by an older copy, so it doesn't count toward a majority."
                 );
-                let cure =
+                let remedy =
                     if server.roster.is_some() { how_to_join(me) } else { self.how_to_replace() };
-                let mut action = format!("Stop any copy of {me}. Then {cure}");
+                let mut action = format!("Stop any copy of {me}. Then {remedy}");
+
+                // A peer that is only away is not missing.
                 let is_a_peer_missing = server
                     .peers
                     .iter()
@@ -408,35 +451,40 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Reports that this server's clock is wrong, or else that its date has jumped ahead.
     fn clock(&mut self) {
         let server = self.server;
         let me = self.me;
-        let correct = format!("Correct the clock of {me}.");
-        let wrong = match server.fence {
+        let correct_it = format!("Correct the clock of {me}.");
+
+        // The fence says whether the clock bars this server from writing, and why. `Jumped` is
+        // reported further down, as an unconfirmed date. `fault` is `(description, action)`.
+        let fault = match server.fence {
             Fence::Skewed => Some((
                 "differs from the other servers' clocks, so it rejects messages",
-                format!("{correct} If it was ahead, restart the server afterwards."),
+                format!("{correct_it} If it was ahead, restart the server afterwards."),
             )),
             Fence::Unverified => Some((
                 "is outside its certificate's validity period, so it rejects messages",
-                format!("{correct} If it is right, run `chatty-server renew`."),
+                format!("{correct_it} If it is right, run `chatty-server renew`."),
             )),
             Fence::Open | Fence::Jumped if server.is_clock_behind => {
                 let reset =
                     "If it is right but was ahead before, see `chatty-server reset-clock --help`.";
                 Some((
                     "is behind the time that the cluster has reached",
-                    format!("{correct} {reset}"),
+                    format!("{correct_it} {reset}"),
                 ))
             }
             Fence::Open | Fence::Jumped => None,
         };
 
-        if let Some((what, action)) = wrong {
-            let summary = format!("The clock of {me} {what}.");
+        if let Some((description, action)) = fault {
+            let summary = format!("The clock of {me} {description}.");
             self.add(Code::ClockWrong, summary, action).grace = LINK_GRACE;
         } else if server.is_date_unconfirmed {
-            let (year, month, day) = civil(server.time_ms / DAY_MS);
+            let days_since_1970 = server.time_ms / DAY_MS;
+            let (year, month, day) = civil(days_since_1970);
             let (effect, grace) = if server.is_sole_voter {
                 ("no messages expire", Duration::ZERO)
             } else {
@@ -451,6 +499,8 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Reports servers at other sites whose clocks are further ahead than drift can explain, which
+    /// is [`HORIZON_MS`].
     fn site_clocks(&mut self, host: &Host) {
         for (name, _) in host.clock_leads.iter().filter(|(_, lead_ms)| **lead_ms > HORIZON_MS) {
             let summary = format!(
@@ -463,6 +513,7 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Reports a reverse proxy that connects from an address that is not trusted.
     fn proxy(&mut self, host: &Host) {
         if let ProxyState::Untrusted(address) = host.proxy {
             let summary = format!(
@@ -476,23 +527,24 @@ impl<'a> Search<'a> {
         }
     }
 
-    fn certificates(&mut self, host: &Host) {
+    /// Reports that the certificate with which this server identifies itself expires soon.
+    fn server_certificate(&mut self) {
         let me = self.me;
         let now_ms = self.server.time_ms;
-        let expiry = |ends_ms: u64| {
-            let verb = if ends_ms < now_ms { "expired" } else { "expires" };
-            format!("{verb} on {}", utc_minute(ends_ms))
-        };
-
         if let Some(ends_ms) = self.server.certificate_ends_ms
             && ends_ms.saturating_sub(now_ms) < RENEWAL_MS
         {
-            let summary = format!("The certificate of {me} {}.", expiry(ends_ms));
+            let summary = format!("The certificate of {me} {}.", describe_expiry(ends_ms, now_ms));
             let action = "Run `chatty-server renew` and copy the new certificate to the server. After \
                           `chatty-server adopt`, certificates no longer expire.";
             self.add(Code::CertificateExpiring, summary, action);
         }
+    }
 
+    /// Reports that the certificate for browsers is overdue for renewal, or can't be ordered.
+    fn web_certificate(&mut self, host: &Host) {
+        let me = self.me;
+        let now_ms = self.server.time_ms;
         let web = &host.web_certificate;
         let validity = web.validity.map(|(begins, ends)| (unix_ms(begins), unix_ms(ends)));
 
@@ -500,7 +552,8 @@ impl<'a> Search<'a> {
         if let Some((begins_ms, ends_ms)) = validity
             && ends_ms.saturating_sub(now_ms) <= ends_ms.saturating_sub(begins_ms) / 5
         {
-            let summary = format!("The web app's certificate on {me} {}.", expiry(ends_ms));
+            let summary =
+                format!("The web app's certificate on {me} {}.", describe_expiry(ends_ms, now_ms));
             let action = "Find out why it was not renewed, in the servers' logs or in that of your ACME client. \
                           The server loads a new certificate by itself.";
             self.add(Code::WebCertificateExpiring, summary, action);
@@ -538,23 +591,11 @@ impl<'a> Search<'a> {
             );
         }
 
-        for Rival { name, should_join, .. } in &host.rivals {
-            // The guest is the server that should join the member's cluster.
-            let (guest, member) = if *should_join { (name, me) } else { (me, name) };
-            // If both servers have the same name, these words tell them apart.
-            let (own, other) = if name == me { ("this ", "the other ") } else { ("", "") };
-            let (guest_is, member_is) = if *should_join { (other, own) } else { (own, other) };
-            let summary = format!(
-                "The chat has split: {own}{me} and {other}{name} are in separate clusters. The log of {own}{me} has the address."
-            );
-            let action = format!(
-                "Run `chatty-server join` on {guest_is}{guest}, with a link from `chatty-server invite` on \
-                 {member_is}{member}. The messages of both are kept."
-            );
-            self.add(Code::RosterConflict, summary, action).about(guest).grace = LINK_GRACE;
+        for rival in &host.rivals {
+            self.rival(rival);
         }
 
-        for (name, (site, _)) in &host.left_at_sites {
+        for (name, (site, _address)) in &host.left_at_sites {
             let summary = format!(
                 "{name} at the site {site} is not in the restored cluster, and goes on by itself."
             );
@@ -564,6 +605,36 @@ impl<'a> Search<'a> {
             );
             self.add(Code::SiteLeftOut, summary, action).about(name);
         }
+    }
+
+    /// Reports a *rival*: a server of this chat that runs in a separate cluster. One of the two
+    /// servers has to join the other's cluster.
+    fn rival(&mut self, rival: &Rival) {
+        let me = self.me;
+        let name = &rival.name;
+
+        // If both servers have the same name, these prefixes tell them apart.
+        let (own_prefix, rival_prefix) =
+            if name == me { ("this ", "the other ") } else { ("", "") };
+        let this_server = format!("{own_prefix}{me}");
+        let other_server = format!("{rival_prefix}{name}");
+        let summary = format!(
+            "The chat has split: {this_server} and {other_server} are in separate clusters. The \
+             log of {this_server} has the address."
+        );
+
+        let (joiner, inviter) = if rival.should_join {
+            (other_server, this_server)
+        } else {
+            (this_server, other_server)
+        };
+        let action = format!(
+            "Run `chatty-server join` on {joiner}, with a link from `chatty-server invite` on \
+             {inviter}. The messages of both are kept."
+        );
+
+        let joiner_name = if rival.should_join { name } else { me };
+        self.add(Code::RosterConflict, summary, action).about(joiner_name).grace = LINK_GRACE;
     }
 
     /// Reports joins and other changes of the cluster's servers that don't finish.
@@ -595,25 +666,31 @@ impl<'a> Search<'a> {
     /// Reports the settings in which this server differs from most of its linked peers.
     fn settings(&mut self, own: Settings) {
         let me = self.me;
-        let peers = self.server.peers.iter().filter_map(|peer| peer.settings);
-        let other_retention = peers.clone().filter(|peer| peer.retention != own.retention).count();
-        let other_guests = peers
+
+        // Only linked peers have settings here. A peer's `admits_guests` is `None` if it has not
+        // announced that setting.
+        let announced = self.server.peers.iter().filter_map(|peer| peer.settings);
+        let with_other_retention =
+            announced.clone().filter(|peer| peer.retention != own.retention).count();
+        let with_other_guests = announced
             .clone()
             .filter(|peer| peer.admits_guests.is_some() && peer.admits_guests != own.admits_guests)
             .count();
-        let half = peers.count() / 2;
-        let what = match (other_retention > half, other_guests > half) {
+
+        let half = announced.count() / 2;
+        let differing = match (with_other_retention > half, with_other_guests > half) {
             (false, false) => return,
             (true, false) => "`[retention]`",
             (false, true) => "`guests`",
             (true, true) => "`[retention]` and `guests`",
         };
 
-        let summary = format!("{me} differs from other servers in {what}.");
+        let summary = format!("{me} differs from other servers in {differing}.");
         let action = "Set it once for all servers with `chatty-server config set`.";
         self.add(Code::SettingsDiffer, summary, action);
     }
 
+    /// Reports the servers that run an older version than others, including this one.
     fn versions(&mut self) {
         let server = self.server;
         let me = self.me;
@@ -625,6 +702,7 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Reports one outdated server. If it is away, that is only a warning.
     fn outdated_server(&mut self, name: &ServerName) {
         let summary = format!("{name} runs an older version of chatty-server than other servers.");
         let action = format!("Upgrade chatty-server on {name}, and restart it.");
@@ -640,6 +718,12 @@ fn is_outdated_member(peer: &PeerObservation) -> bool {
     peer.is_link_expected
         && peer.stage != Stage::Joining
         && peer.minor.is_some_and(|minor| minor < SERVER_MINOR)
+}
+
+/// When a certificate expires or has expired, as the end of a sentence.
+fn describe_expiry(ends_ms: u64, now_ms: u64) -> String {
+    let verb = if ends_ms < now_ms { "expired" } else { "expires" };
+    format!("{verb} on {}", utc_minute(ends_ms))
 }
 
 /// How to make a server join the cluster again, as the end of a sentence.
