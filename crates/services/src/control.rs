@@ -1,11 +1,14 @@
-//! The control protocol between `chatty-server` commands and a running server. It uses
-//! `control.sock` in the data folder, which only the server's user and root can access. The server
-//! side is in `operator`.
+//! The control protocol, by which `chatty-server` commands talk to a server that is running on the
+//! same machine. This file defines the messages. `client` sends the commands, and
+//! `crate::operator` executes them in the server.
 //!
-//! Each connection carries one command, a JSON line such as `{"do":"drain"}`. The replies are JSON
-//! lines too, and the last one has `done` or `error`. A backup is the exception: its bytes follow
-//! the first reply, until the end of the stream. So do a part of an export, and the requests and
-//! responses of an import.
+//! The protocol runs on the Unix socket `control.sock` in the data folder, which only the server's
+//! user and root can access. Each connection carries one command, as a line of JSON such as
+//! `{"do":"reload"}`. The replies are lines of JSON too: any number of progress messages, and then
+//! a final reply with `done` or `error`.
+//!
+//! Backups, exports and imports are the exception. Unless the server refuses them, its only reply
+//! is `"bytes"`, and the connection then carries raw bytes until it is closed.
 
 mod client;
 mod socket;
@@ -26,15 +29,16 @@ pub use client::{
 };
 pub(crate) use socket::Socket;
 
-/// What precedes the browser's version of an owner link in a progress message.
+/// The start of the progress message in which a server gives an owner link in its form for
+/// browsers. The link is the rest of the message.
 #[doc(hidden)]
 pub const BROWSER_LINK_NOTE: &str = "Open this link in a browser: ";
 
-/// An operator's command.
+/// An operator's command to a running server. Each variant says what the server is to do.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "lowercase", deny_unknown_fields)]
 pub(crate) enum Command {
-    /// Move the clients away, wait until the log is replicated, and stop.
+    /// Move the clients to other servers, wait until this server's events are replicated, and stop.
     Drain {
         /// The timeout in milliseconds.
         limit_ms: u64,
@@ -44,36 +48,36 @@ pub(crate) enum Command {
     },
     /// Reload the certificate files and the log level.
     Reload,
-    /// Report the UDP listening address.
+    /// Reply with the address on which the server listens for UDP.
     Where,
-    /// Confirm a date that has jumped far ahead.
+    /// Accept the date on the server's clock, although it has jumped far ahead.
     ConfirmDate,
     /// Send a backup of everything on disk.
     Backup,
-    /// The same with the cluster's keys.
+    /// Send a backup that also contains the cluster's keys.
     BackupWithKeys,
     /// Fail unless the server accepts clients.
     Ready,
     /// Reply with the [`LinkSummary`] in JSON.
     Links,
-    /// Send a part of an export.
+    /// Send one part of an export, such as a page of messages.
     Export {
         /// Which part.
         query: ExportQuery,
     },
     /// Remove deleted text from the files of all linked servers.
     Purge,
-    /// Start the protocol in `import/protocol.rs`.
+    /// Use the rest of the connection for an import, as `import/protocol.rs` describes.
     Import,
     /// Create a link to the `/live` dashboard.
     Live,
-    /// Make a link for a new owner of the cluster.
+    /// Create an owner link, which makes whoever opens it first the owner of the cluster.
     Owner,
-    /// The same, but the link works only while there is no owner.
+    /// Create an owner link that works only while the cluster has no owner.
     FirstOwner,
-    /// Reply with `true` or `false`.
+    /// Reply with `true` if the cluster has an owner, and otherwise with `false`.
     HasOwner,
-    /// Make a password reset link.
+    /// Create a password reset link.
     Reset {
         /// The account's name.
         nick: String,
@@ -88,9 +92,9 @@ pub(crate) enum Command {
         /// What to do.
         command: SettingsCommand,
     },
-    /// Check single sign-on.
+    /// Check single sign-on, or set it up.
     Sso {
-        /// What to change if the check passes.
+        /// The new settings to check and store. With `None`, the current ones are only checked.
         setup: Option<SsoSetup>,
     },
     /// Set up, test or turn off email.
@@ -100,13 +104,13 @@ pub(crate) enum Command {
     },
 }
 
-/// What an export asks for. The responses are defined in `export.rs`.
+/// The part of an export that a command asks for. `export.rs` defines the responses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum ExportQuery {
-    /// The next conversation.
+    /// The conversation that follows `after`, or the first conversation for `None`.
     Step { after: Option<RoomId> },
-    /// A conversation's next messages.
+    /// A page of a conversation's messages, starting behind the timeline position `after`.
     Page { room: RoomId, after: Key },
     /// A room's pins and settings.
     Details { room: RoomId },
@@ -114,54 +118,60 @@ pub(crate) enum ExportQuery {
     User { account: AccountId },
     /// The custom emoji.
     Emoji,
-    /// A photo or an emoji. Its ID is text, because its numbers are too large for JSON.
+    /// A profile photo or a custom emoji. The ID is sent as text, because the numbers in it are too
+    /// large for JSON.
     Image { id: String },
 }
 
-/// A command that needs a roster.
+/// A command about the roster, the list of the cluster's servers. A cluster that has a fixed list
+/// in `server.toml` instead refuses all of these.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[doc(hidden)]
 pub enum RosterCommand {
-    /// Make a join link for this many servers.
+    /// Create a join link that admits `places` new servers.
     Invite { places: u8 },
     /// Make all join links invalid.
     RevokeLinks,
     /// Remove a server.
     Remove { name: ServerName },
-    /// Correct a server's host:port.
+    /// Set the `host:port` at which the other servers reach a server.
     SetAddress { name: ServerName, address: String },
-    /// Set its host:port for clients.
+    /// Set the `host:port` at which clients reach a server.
     SetClientAddress { name: ServerName, address: String },
-    /// Move a server to a site, or to the main one.
+    /// Move a server to a site, which is a named location. `None` is the cluster's main site.
     SetSite { name: ServerName, site: Option<chatty_core::types::site::Site> },
-    /// Start a new era without these servers.
+    /// Go on without the `lost` servers, after a majority of the voters was lost permanently.
     Recover { lost: Vec<ServerName> },
     /// Wait until this server is a full member that accepts clients.
     AwaitReady,
 }
 
-/// How a server is connected to its cluster.
+/// The state of a server and of its links, which are its connections to the other servers.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[doc(hidden)]
 pub struct LinkSummary {
-    /// Whether it accepts clients.
+    /// Whether the server has caught up with its peers, and so accepts clients.
     pub is_ready: bool,
-    /// The members that respond on a link.
+    /// The other servers to which it has a working link.
     pub linked: Vec<ServerName>,
-    /// The voters and the servers of its own site that don't.
+    /// The servers to which it needs a link but has none. It needs the voters and the servers of
+    /// its own site, unless they are joining or leaving.
     pub missing: Vec<ServerName>,
-    /// Whether it is at a site without a vote, and reaches no majority.
+    /// Whether the server is at a site without a vote, and reaches no majority of the voters.
     pub is_away: bool,
+    /// Whether the server's disk has gone back to an earlier state, and so has lost data.
     pub is_rolled_back: bool,
+    /// Whether any log is forked: two different events have the same number in it.
     pub has_forks: bool,
-    /// Servers before 0.5.0 name none.
+    /// The program version of each server. Empty in a reply from a server before 0.5.0.
     #[serde(default)]
     pub versions: std::collections::BTreeMap<ServerName, String>,
-    /// Whether it rejects writes. Servers before 0.5.0 don't say.
+    /// Whether the server rejects writes. Always `false` in a reply from a server before 0.5.0.
     #[serde(default)]
     pub is_read_only: bool,
-    /// Why TCP listeners are not bound. Servers before 0.5.0 name none.
+    /// The errors of TCP listeners that could not be bound. Empty in a reply from a server before
+    /// 0.5.0.
     #[serde(default)]
     pub bind_failures: Vec<String>,
 }
@@ -184,6 +194,7 @@ pub enum SettingsCommand {
 #[doc(hidden)]
 pub struct SettingChange {
     pub key: String,
+    /// The new value, or `None` to remove the setting.
     pub value: Option<String>,
 }
 
@@ -192,7 +203,9 @@ pub struct SettingChange {
 #[doc(hidden)]
 pub struct SsoSetup {
     pub changes: Vec<SettingChange>,
+    /// A new client secret for the sign-on provider.
     pub secret: Option<Secret>,
+    /// Whether to store the settings even if the check fails, or the provider changes.
     pub is_forced: bool,
 }
 
@@ -202,8 +215,12 @@ pub struct SsoSetup {
 #[doc(hidden)]
 #[non_exhaustive]
 pub enum EmailCommand {
+    /// Check and store new settings for the SMTP server. With `is_forced`, they are stored even if
+    /// a trial connection fails.
     Setup { changes: Vec<SettingChange>, password: Option<Secret>, is_forced: bool },
+    /// Send a test email to this address.
     Test { to: String },
+    /// Turn email off for all servers.
     Off,
 }
 
@@ -221,33 +238,33 @@ pub struct SettingRow {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum OnTimeout {
-    /// It keeps running.
+    /// The server keeps running.
     #[default]
     Resume,
-    /// It stops anyway, and reports what is not replicated.
+    /// The server stops anyway, and reports what is not replicated.
     Stop,
 }
 
-/// What the server answers.
+/// One line of a server's answer to a command. The enrolment protocol uses these too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Reply {
-    /// A progress message.
+    /// A message for the operator. More replies follow.
     Progress(String),
-    /// The command succeeded.
+    /// The command succeeded. The text is its result, and may be empty.
     Done(String),
     /// The command failed for this reason. Nothing was changed.
     Error(String),
-    /// The bytes follow.
+    /// The rest of the connection carries raw bytes instead of replies.
     Bytes,
 }
 
 impl Reply {
-    /// Writes it as a line of JSON.
-    pub(crate) async fn send(&self, to: &mut (impl AsyncWrite + Unpin)) -> std::io::Result<()> {
+    /// Writes the reply as a line of JSON.
+    pub(crate) async fn send(&self, stream: &mut (impl AsyncWrite + Unpin)) -> std::io::Result<()> {
         let mut line = serde_json::to_vec(self)?;
         line.push(b'\n');
-        to.write_all(&line).await
+        stream.write_all(&line).await
     }
 }
 

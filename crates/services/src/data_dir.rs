@@ -1,15 +1,19 @@
-//! A server's data folder. One process uses it at a time, and it permanently belongs to one server
-//! ID.
+//! Opens and checks a server's data folder. One process uses the folder at a time, and its data
+//! belongs to one server ID. Opening compares that ID with the [`Identity`] in the server's
+//! certificate, so that a server never starts on another server's data.
 //!
 //! The folder contains:
 //!
 //! - `lock`, which is held while a server runs.
-//! - `identity.toml`, which records the cluster, the server and the layout version.
+//! - `identity.toml`, which records the cluster, the server and the folder's format number.
 //! - `db`, the database. These first three are created at the first start.
 //! - Two copies of the roster, the numbered list of the cluster's servers ([`roster_file`]). A
 //!   server with a fixed list in `server.toml` has none.
 //! - `files`, the attachments.
 //! - `search`, the search index, which can be deleted.
+//!
+//! Root may run commands on a folder that belongs to the server's user. `as_owner_of` then accesses
+//! the files as that user, so that the server can still use them afterwards.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -27,16 +31,17 @@ use serde::{Deserialize, Serialize};
 
 use crate::config::{ConfigError, from_toml};
 
-/// The layout of a folder whose server has a fixed list.
-const FIXED_FORMAT: u32 = 1;
-/// The layout of a folder with a roster. Older versions refuse it, since they would go by the list
-/// in `server.toml`.
-const FORMAT: u32 = 2;
+/// The format of a folder without a roster, whose server uses the fixed list in `server.toml`.
+/// Every folder that [`DataDir::open`] creates starts with this format.
+const FIXED_LIST_FORMAT: u32 = 1;
+/// The format of a folder with a roster, and the newest format. Versions that know no rosters
+/// refuse it, which stops them from using the list in `server.toml` instead.
+const ROSTER_FORMAT: u32 = 2;
 
 /// Why a data folder cannot be used. Nothing in it was changed.
 #[derive(Debug, thiserror::Error)]
 pub enum DataDirError {
-    /// Another process uses it.
+    /// Another process uses the folder.
     #[error("{}: another process uses this data folder; is the server running already?", dir.display())]
     InUse {
         /// The folder.
@@ -49,6 +54,7 @@ pub enum DataDirError {
          is 0 for the first), or empty the folder and let the server fetch its data from the others",
         dir.display(), certificate.server, certificate.slot
     )]
+    /// The folder holds the data of another server.
     OtherServer {
         /// The folder.
         dir: PathBuf,
@@ -62,6 +68,7 @@ pub enum DataDirError {
         "{}: the data belongs to cluster {held}, but the certificate to {certificate}; restore that cluster's \
          certificate, or set `data` to another folder", dir.display()
     )]
+    /// The folder holds the data of another cluster.
     OtherCluster {
         /// The folder.
         dir: PathBuf,
@@ -85,15 +92,15 @@ pub enum DataDirError {
         /// The folder.
         dir: PathBuf,
     },
-    /// The folder has a layout that this version does not know.
-    #[error("{}: the data has format {held}, this version reads format {FORMAT}; upgrade chatty-server", dir.display())]
+    /// The folder has a format that this version does not know.
+    #[error("{}: the data has format {held}, this version reads format {ROSTER_FORMAT}; upgrade chatty-server", dir.display())]
     Format {
         /// The folder.
         dir: PathBuf,
         /// The format that was found.
         held: u32,
     },
-    /// A file in it cannot be used.
+    /// A file in the folder cannot be used.
     #[error(transparent)]
     File(#[from] FileError),
     /// `identity.toml` does not parse.
@@ -125,21 +132,26 @@ impl IdentityFile {
 #[derive(Debug)]
 pub struct DataDir {
     dir: PathBuf,
+    /// The open `lock` file. Closing it releases the lock.
     _lock: File,
 }
 
 impl DataDir {
-    /// Locks the folder for this process, creating it if needed.
+    /// Locks the folder for this process, and checks that its data belongs to `identity`. A folder
+    /// that is missing or unused is set up for that identity.
     ///
     /// # Errors
     /// See [`DataDirError`].
     pub fn open(dir: &Path, identity: &Identity) -> Result<Self, DataDirError> {
-        as_owner_of(dir, || Self::take(dir, identity))
+        as_owner_of(dir, || Self::lock_and_check(dir, identity))
     }
 
-    fn take(dir: &Path, identity: &Identity) -> Result<Self, DataDirError> {
+    /// The body of [`Self::open`].
+    fn lock_and_check(dir: &Path, identity: &Identity) -> Result<Self, DataDirError> {
+        // Check before anything is created, so that another server's folder stays untouched.
         check_identity(dir, identity)?;
         files::create_folder(dir, Readable::ByOwner)?;
+
         let path = dir.join("lock");
         let opened = File::options().create(true).truncate(false).write(true).open(&path);
         let lock = opened.map_err(FileError::new(&path, "opening"))?;
@@ -149,13 +161,13 @@ impl DataDir {
         // Check again under the lock, since the folder may have changed.
         if check_identity(dir, identity)? == Contents::Nothing {
             let Identity { cluster, server, .. } = *identity;
-            IdentityFile { format: FIXED_FORMAT, cluster, server }.write(dir)?;
+            IdentityFile { format: FIXED_LIST_FORMAT, cluster, server }.write(dir)?;
         }
         Ok(Self { dir: dir.to_owned(), _lock: lock })
     }
 
-    /// Like [`Self::open`], but first makes this identity the owner of the folder, whoever its
-    /// data belonged to.
+    /// Like [`Self::open`], but first records that the folder's data belongs to `identity`,
+    /// whichever server it belonged to before. From then on, the folder requires a roster.
     ///
     /// # Errors
     /// See [`DataDirError`].
@@ -163,7 +175,7 @@ impl DataDir {
     pub fn reassign(dir: &Path, identity: &Identity) -> Result<Self, DataDirError> {
         check_free(dir)?;
         let Identity { cluster, server, .. } = *identity;
-        IdentityFile { format: FORMAT, cluster, server }.write(dir)?;
+        IdentityFile { format: ROSTER_FORMAT, cluster, server }.write(dir)?;
         Self::open(dir, identity)
     }
 
@@ -172,53 +184,56 @@ impl DataDir {
         database(&self.dir)
     }
 
-    /// Reads the roster, if there is one, and repairs a damaged or outdated copy.
+    /// Reads the roster, and repairs a damaged or outdated copy of it. Returns `None` if the server
+    /// uses a fixed list.
     ///
     /// # Errors
     /// The folder had a roster, but it is gone or unreadable.
     pub fn roster(&self) -> Result<Option<Arc<StoredRoster>>, DataDirError> {
-        let state = roster_file::read(&self.dir)?;
-        match &state {
-            // A full disk must not keep the server from starting.
-            Some(state) => {
-                self.save_roster(state).unwrap_or_else(|error| tracing::warn!("{error}"))
-            }
-            None if IdentityFile::read(&self.dir)?.format == FORMAT => {
+        let Some(roster) = roster_file::read(&self.dir)? else {
+            if IdentityFile::read(&self.dir)?.format == ROSTER_FORMAT {
                 return Err(DataDirError::NoRoster { dir: self.dir.clone() });
             }
-            None => {}
+            return Ok(None);
+        };
+
+        // Saving the roster repairs its copies. A failure is only logged, because a full disk must
+        // not keep the server from starting.
+        if let Err(error) = self.save_roster(&roster) {
+            tracing::warn!("{error}");
         }
-        Ok(state.map(Arc::new))
+        Ok(Some(Arc::new(roster)))
     }
 
     /// Stores a roster durably.
     ///
     /// # Errors
     /// Any I/O error.
-    pub fn save_roster(&self, state: &StoredRoster) -> Result<(), DataDirError> {
-        save_roster(&self.dir, state)
+    pub fn save_roster(&self, roster: &StoredRoster) -> Result<(), DataDirError> {
+        save_roster(&self.dir, roster)
     }
 
-    /// Wraps the folder's database, so that it also stores the rosters in its batches.
+    /// Wraps the folder's database in a store that also loads and saves the roster.
     pub(crate) fn with_rosters<S>(&self, database: S) -> RosterStore<S> {
         RosterStore { dir: self.dir.clone(), database }
     }
 }
 
-/// Writes the roster, and then raises the folder's format to the one that requires a roster. Until
-/// that last step, the server has neither used nor announced the roster.
-fn save_roster(dir: &Path, state: &StoredRoster) -> Result<(), DataDirError> {
+/// Writes the roster, and then raises the folder to [`ROSTER_FORMAT`]. A crash between the two
+/// steps does no harm: until both are done, the server neither uses nor announces the roster.
+fn save_roster(dir: &Path, roster: &StoredRoster) -> Result<(), DataDirError> {
     as_owner_of(dir, || {
-        roster_file::write(dir, state)?;
-        let held = IdentityFile::read(dir)?;
-        if held.format != FORMAT {
-            IdentityFile { format: FORMAT, ..held }.write(dir)?;
+        roster_file::write(dir, roster)?;
+        let recorded = IdentityFile::read(dir)?;
+        if recorded.format != ROSTER_FORMAT {
+            IdentityFile { format: ROSTER_FORMAT, ..recorded }.write(dir)?;
         }
         Ok(())
     })
 }
 
-/// A database that syncs a batch's roster before the rest of it.
+/// A [`Store`] that adds the roster's files to a database. If a batch of writes has a new roster,
+/// that is synced to its files first. The database then commits the batch.
 pub(crate) struct RosterStore<S> {
     dir: PathBuf,
     database: S,
@@ -234,8 +249,8 @@ impl<S: Store> Store for RosterStore<S> {
     }
 
     fn commit(&mut self, batch: &Batch) -> Result<Committed, StoreError> {
-        if let Some(state) = &batch.roster {
-            save_roster(&self.dir, state).map_err(|error| StoreError::Io(error.to_string()))?;
+        if let Some(roster) = &batch.roster {
+            save_roster(&self.dir, roster).map_err(|error| StoreError::Io(error.to_string()))?;
         }
         self.database.commit(batch)
     }
@@ -253,7 +268,8 @@ impl<S: Store> Store for RosterStore<S> {
     }
 }
 
-/// The cluster and server that a folder's data belongs to, if it has any.
+/// The cluster and the server that a folder's data belongs to. `None` if the folder has no
+/// `identity.toml`.
 ///
 /// # Errors
 /// `identity.toml` is unreadable.
@@ -262,7 +278,7 @@ pub fn owner(dir: &Path) -> Result<Option<(ClusterId, ServerId)>, DataDirError> 
     if !files::exists(&dir.join("identity.toml"))? {
         return Ok(None);
     }
-    IdentityFile::read(dir).map(|held| Some((held.cluster, held.server)))
+    IdentityFile::read(dir).map(|recorded| Some((recorded.cluster, recorded.server)))
 }
 
 /// Where the database is in a data folder.
@@ -285,21 +301,24 @@ pub fn check(dir: &Path, identity: &Identity) -> Result<(), DataDirError> {
     Ok(as_owner_of(dir, || check_permissions(&database(dir)))?)
 }
 
-/// Checks that this user can write every file. Otherwise a backup that root copied back would lock
-/// the service out, and the database would report a failing disk.
+/// Checks that this user can read and write every file in `folder` and below it.
+///
+/// Files that root has copied back from a backup may be inaccessible to the server. Without this
+/// check, the database would report that as a failing disk.
 fn check_permissions(folder: &Path) -> Result<(), FileError> {
-    let forbidden = |error: &io::Error| error.kind() == io::ErrorKind::PermissionDenied;
+    // Only missing permissions count here. The database reports all other errors itself.
+    let is_denied = |error: &io::Error| error.kind() == io::ErrorKind::PermissionDenied;
     let entries = match fs::read_dir(folder) {
-        Err(error) if forbidden(&error) => return Err(FileError::new(folder, "reading")(error)),
-        // The database reports other errors.
-        entries => entries.into_iter().flatten().flatten(),
+        Ok(entries) => entries,
+        Err(error) if is_denied(&error) => return Err(FileError::new(folder, "reading")(error)),
+        Err(_) => return Ok(()),
     };
 
-    for path in entries.map(|entry| entry.path()) {
+    for path in entries.flatten().map(|entry| entry.path()) {
         if path.is_dir() {
             check_permissions(&path)?;
         } else if let Err(error) = File::options().read(true).write(true).open(&path)
-            && forbidden(&error)
+            && is_denied(&error)
         {
             return Err(FileError::new(&path, "opening")(error));
         }
@@ -307,7 +326,8 @@ fn check_permissions(folder: &Path) -> Result<(), FileError> {
     Ok(())
 }
 
-/// Checks that the data belongs to this identity, even if it is in use. Changes nothing.
+/// Checks that the folder is unused, or that its data belongs to `identity`. This works even while
+/// a server is running there, and changes nothing.
 ///
 /// # Errors
 /// See [`DataDirError`].
@@ -315,9 +335,10 @@ pub(crate) fn check_owner(dir: &Path, identity: &Identity) -> Result<(), DataDir
     check_identity(dir, identity).map(|_| ())
 }
 
-/// Whether data exists and belongs to this identity. Changes nothing.
+/// Whether the folder has a database that belongs to `identity`. Changes nothing.
 pub(crate) fn has_data_of(dir: &Path, identity: &Identity) -> bool {
-    database(dir).exists() && check_identity(dir, identity).is_ok_and(|held| held == Contents::Ours)
+    database(dir).exists()
+        && check_identity(dir, identity).is_ok_and(|contents| contents == Contents::Ours)
 }
 
 /// Checks that no process is using the folder. Changes nothing.
@@ -327,6 +348,7 @@ pub(crate) fn has_data_of(dir: &Path, identity: &Identity) -> bool {
 pub fn check_free(dir: &Path) -> Result<(), DataDirError> {
     let path = dir.join("lock");
     match File::options().write(true).open(&path) {
+        // The lock is released again at once, when the file is dropped.
         Ok(lock) => try_lock(dir, &lock)?,
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(FileError::new(&path, "opening")(error).into()),
@@ -337,13 +359,13 @@ pub fn check_free(dir: &Path) -> Result<(), DataDirError> {
 /// What a usable data folder holds.
 #[derive(PartialEq, Eq)]
 enum Contents {
-    /// It has neither an identity file nor a database.
+    /// The folder has neither an identity file nor a database.
     Nothing,
-    /// Its identity file matches this server.
+    /// The folder's identity file matches this server.
     Ours,
 }
 
-/// Checks that the folder is unused, or belongs to this identity and has a known layout.
+/// Checks that the folder is unused, or belongs to this identity and has a known format.
 fn check_identity(dir: &Path, identity: &Identity) -> Result<Contents, DataDirError> {
     let file = dir.join("identity.toml");
     let text = match fs::read_to_string(&file) {
@@ -357,23 +379,25 @@ fn check_identity(dir: &Path, identity: &Identity) -> Result<Contents, DataDirEr
         Err(error) => return Err(FileError::new(&file, "reading")(error).into()),
     };
 
-    let held: IdentityFile = from_toml(&file, &text)?;
+    let recorded: IdentityFile = from_toml(&file, &text)?;
     let dir = dir.to_owned();
-    if !(FIXED_FORMAT..=FORMAT).contains(&held.format) {
-        return Err(DataDirError::Format { dir, held: held.format });
+    if !(FIXED_LIST_FORMAT..=ROSTER_FORMAT).contains(&recorded.format) {
+        return Err(DataDirError::Format { dir, held: recorded.format });
     }
 
-    if held.cluster != identity.cluster {
+    if recorded.cluster != identity.cluster {
         let certificate = identity.cluster;
-        return Err(DataDirError::OtherCluster { dir, held: held.cluster, certificate });
+        return Err(DataDirError::OtherCluster { dir, held: recorded.cluster, certificate });
     }
-    if held.server != identity.server {
+    if recorded.server != identity.server {
         let certificate = identity.clone();
-        return Err(DataDirError::OtherServer { dir, held: held.server, certificate });
+        return Err(DataDirError::OtherServer { dir, held: recorded.server, certificate });
     }
     Ok(Contents::Ours)
 }
 
+/// Locks `lock`, the open lock file of the folder `dir`, without waiting. The lock lasts until the
+/// file is closed.
 fn try_lock(dir: &Path, lock: &File) -> Result<(), DataDirError> {
     lock.try_lock().map_err(|error| match error {
         TryLockError::WouldBlock => DataDirError::InUse { dir: dir.to_owned() },
@@ -398,20 +422,25 @@ mod tests {
         let folder = TempDir::new().unwrap();
         let format = || IdentityFile::read(folder.path()).unwrap().format;
         let data = DataDir::open(folder.path(), &identity).unwrap();
-        assert_eq!((data.roster().unwrap(), format()), (None, 1), "releases still open it");
+        assert_eq!(
+            (data.roster().unwrap(), format()),
+            (None, 1),
+            "older releases can still open it"
+        );
 
         let name = identity.slot.clone();
         let first_address = "old:1".into();
         let member =
             Member { name, generation: 0, disk: server, stage: Stage::Full, first_address };
         let view = ClusterView::of(Roster::first(vec![member], None));
-        let state = StoredRoster::new(RosterKey::derive(b"key"), view);
+        let roster = StoredRoster::new(RosterKey::derive(b"key"), view);
         let copies = roster_file::paths(folder.path());
-        data.save_roster(&state).unwrap();
+        data.save_roster(&roster).unwrap();
         fs::remove_file(&copies[0]).unwrap();
-        assert_eq!((data.roster().unwrap(), format()), (Some(Arc::new(state)), 2));
+        assert_eq!((data.roster().unwrap(), format()), (Some(Arc::new(roster)), 2));
 
-        copies.iter().for_each(|restored| fs::remove_file(restored).unwrap());
+        // Reading has restored the deleted copy, so there are two to delete.
+        copies.iter().for_each(|copy| fs::remove_file(copy).unwrap());
         assert!(matches!(data.roster(), Err(DataDirError::NoRoster { .. })));
     }
 
@@ -431,7 +460,8 @@ mod tests {
         let error = check(folder.path(), &new).unwrap_err().to_string();
 
         let location = "as servers/s2/server.N.pem and server.N.key, where N is 0 for the first";
-        let both = format!("to server {}, but the certificate to {};", former.server, new.server);
-        assert!(error.contains(location) && error.contains(&both), "{error}");
+        let both_ids =
+            format!("to server {}, but the certificate to {};", former.server, new.server);
+        assert!(error.contains(location) && error.contains(&both_ids), "{error}");
     }
 }

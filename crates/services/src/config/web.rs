@@ -1,8 +1,15 @@
-//! The `[web]` section: the web app, and the TCP listener that native clients use on networks that
-//! block UDP.
+//! Reads the `[web]` section of `server.toml` into a [`Web`].
 //!
-//! A server's "page" is the origin at which people open its web app, such as
-//! `https://chat.example.org`.
+//! The section configures a server's TCP listeners and their certificate for browsers. The
+//! listeners serve the web app, and also native clients on networks that block UDP.
+//!
+//! An *origin* here is a web origin: a scheme, a host and an optional port, such as
+//! `https://chat.example.org`. The origin at which people open a server's web app is called its
+//! *page*, or its web address.
+//!
+//! Reading a key removes it from its `Section`. The text after the key's name in such a call is an
+//! example for error messages, not a default. The call returns the value and its location in the
+//! file (`at`), from which an error is built.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -16,14 +23,14 @@ use super::{Config, ConfigError, Proxies, keys};
 /// The default ACME directory.
 const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
 
-/// How a server is reached over TCP.
+/// The `[web]` section: how a server is reached over TCP.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Web {
     /// The addresses to listen on. If empty, there is no web app and no TCP fallback.
     pub listen: Vec<SocketAddr>,
     /// The public origin of this server's web app: `https://`, a host and an optional port.
     pub address: Option<String>,
-    /// How the server gets a certificate for browsers by itself.
+    /// How the server gets a certificate for browsers by itself. `None` if it does not.
     pub https: Option<Https>,
     /// The certificate presented to browsers, if the operator provides it.
     pub certificate: Option<Certificate>,
@@ -31,8 +38,8 @@ pub struct Web {
     pub trusted_proxies: Proxies,
     /// Whether people without an account may join in the web app.
     pub guests: GuestPolicy,
-    /// The address of each server's web app, if it is known to have one, in the order of
-    /// `[[servers]]`.
+    /// The origin of each server's web app, in the order of `[[servers]]`. An entry is `None` if
+    /// that server is not known to have a web app.
     pub addresses: Vec<Option<String>>,
 }
 
@@ -44,17 +51,20 @@ impl Web {
             || self.address.as_ref().is_some_and(|page| page.starts_with("https://"))
     }
 
-    /// Returns the TCP addresses at which native clients reach a server that listens on `udp` and
-    /// is listed as `known`. Omits those that clients try anyway: the port of `known`, and 443 on
-    /// the same host.
-    pub(crate) fn tcp_addresses(&self, udp: SocketAddr, known: &str) -> Vec<String> {
-        let (host, _) = known.rsplit_once(':').unwrap_or((known, ""));
+    /// Returns the TCP addresses that this server announces to native clients.
+    ///
+    /// `udp` is the address on which the server listens for UDP, and `listed_address` is its
+    /// `host:port` in the list of servers. The result omits the addresses that clients try anyway:
+    /// `listed_address` itself, and port 443 on the same host.
+    pub(crate) fn tcp_addresses(&self, udp: SocketAddr, listed_address: &str) -> Vec<String> {
+        let (host, _port) = listed_address.rsplit_once(':').unwrap_or((listed_address, ""));
 
         let mut addresses = Vec::new();
         for listener in &self.listen {
             let ip = listener.ip();
             let address = if ip.is_unspecified() || ip == udp.ip() {
-                // Behind NAT, the public host differs from the machine's address.
+                // The listener covers the IP address that UDP uses, so the listed host leads to it.
+                // The machine's own IP address would be wrong behind NAT.
                 format!("{host}:{}", listener.port())
             } else if ip.to_canonical().is_loopback() && !is_loopback(host) {
                 // A loopback address is useless to other machines.
@@ -63,7 +73,7 @@ impl Web {
                 listener.to_string()
             };
 
-            if address != known && address != format!("{host}:443") {
+            if address != listed_address && address != format!("{host}:443") {
                 addresses.push(address);
             }
         }
@@ -72,7 +82,8 @@ impl Web {
 }
 
 impl Config {
-    /// Each server with the address of its web app, if it is known to have one.
+    /// Each server's name with the origin of its web app, or with `None` if it is not known to have
+    /// a web app.
     pub(crate) fn web_addresses(&self) -> impl Iterator<Item = (ServerName, Option<String>)> {
         let names = self.servers.iter().map(|server| server.name.clone());
         names.zip(self.web.addresses.clone())
@@ -88,14 +99,14 @@ pub enum Https {
     Private,
 }
 
-/// The certificate authority to order from.
+/// The certificate authority from which a server orders its certificate by ACME.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Acme {
-    /// The URL of its directory.
+    /// The URL of the authority's ACME directory.
     pub directory: String,
-    /// A root certificate to trust for that URL, instead of the system's.
+    /// The file with a root certificate to trust for that URL, instead of the system's.
     pub authority: Option<PathBuf>,
-    /// The contact address of the account.
+    /// The contact address for the server's account at the authority.
     pub email: Option<String>,
 }
 
@@ -110,38 +121,47 @@ pub struct Certificate {
 
 /// A `[[servers]]` entry, with the fields needed to find its web app.
 pub(super) struct ListedServer {
+    /// Whether this is the server whose configuration is being read.
     pub(super) is_me: bool,
+    /// The server's UDP address, as `host:port`.
     pub(super) addr: String,
+    /// The origin of the server's web app, if the entry names one.
     pub(super) page: Option<String>,
 }
 
-/// Reads the section of a server that has this UDP address; `listed` are all servers.
+/// Reads the `[web]` section from `top`, the top level of the file. `udp` is the address on which
+/// this server listens for UDP, and `servers` are all servers, including this one.
 pub(super) fn web(
     top: &mut Section<'_>,
     udp: SocketAddr,
-    listed: &[ListedServer],
+    servers: &[ListedServer],
 ) -> Result<Web, ConfigError> {
-    let mut given = top.section("web", keys::WEB)?;
-    let listen = listeners(&mut given, udp)?;
-    let address = match given.optional_text("address", "https://chat.example.org")? {
-        None => listed.iter().find(|server| server.is_me).and_then(|own| own.page.clone()),
-        Some((text, at)) => Some(page(&text).map_err(|what| at.error(what))?),
+    let mut section = top.section("web", keys::WEB)?;
+    let listen = listeners(&mut section, udp)?;
+    let address = match section.optional_text("address", "https://chat.example.org")? {
+        None => servers.iter().find(|server| server.is_me).and_then(|own| own.page.clone()),
+        Some((text, at)) => Some(page(&text).map_err(|problem| at.error(problem))?),
     };
-    let certificate = certificate(&mut given)?;
-    let https = https(&mut given, certificate.is_some(), !listen.is_empty())?;
-    let trusted_proxies = trusted_proxies(&mut given)?;
+    let certificate = certificate(&mut section)?;
+    let has_listener = !listen.is_empty();
+    let https = https(&mut section, certificate.is_some(), has_listener)?;
+    let trusted_proxies = trusted_proxies(&mut section)?;
 
-    let loopback = listen.iter().find(|address| address.ip().is_loopback());
-    let own_page = address.clone().or_else(|| loopback.map(|address| format!("http://{address}")));
-    let served = own_page.filter(|_| !listen.is_empty());
-    let address_of =
-        |server: &ListedServer| if server.is_me { served.clone() } else { web_address_of(server) };
-    let addresses = listed.iter().map(address_of).collect();
+    // This server's web app is at the configured address, or else at its loopback listener. Without
+    // any listener, there is no web app.
+    let loopback_listener = listen.iter().find(|listener| listener.ip().is_loopback());
+    let loopback_page = loopback_listener.map(|listener| format!("http://{listener}"));
+    let own_page = if has_listener { address.clone().or(loopback_page) } else { None };
+    let addresses = servers
+        .iter()
+        .map(|server| if server.is_me { own_page.clone() } else { web_address_of(server) })
+        .collect();
 
+    // `guests` is read last, because its default depends on the other keys.
     let web =
         Web { listen, address, https, certificate, trusted_proxies, addresses, ..Web::default() };
     let default = if web.is_public() { GuestPolicy::Refused } else { GuestPolicy::Allowed };
-    Ok(Web { guests: guests(&mut given, default)?, ..web })
+    Ok(Web { guests: guests(&mut section, default)?, ..web })
 }
 
 /// Reads `listen`. By default, only a server whose UDP address is on loopback listens on TCP.
@@ -156,31 +176,32 @@ fn listeners(section: &mut Section<'_>, udp: SocketAddr) -> Result<Vec<SocketAdd
         match text.parse::<SocketAddr>() {
             Ok(address) if address.port() != 0 => addresses.push(address),
             _ => {
-                let what = format!("{text:?} is not address:port; use one as in [{example}]");
-                return Err(at.error(what));
+                let problem = format!("{text:?} is not address:port; use one as in [{example}]");
+                return Err(at.error(problem));
             }
         }
     }
     Ok(addresses)
 }
 
-/// Reads `trusted_proxies`, and `direct_address`, which depends on it.
+/// Reads `trusted_proxies` and `direct_address`. The latter is an origin that the proxies forward
+/// to this server alone, so it is an error without them.
 fn trusted_proxies(section: &mut Section<'_>) -> Result<Proxies, ConfigError> {
     let mut trusted_proxies = Proxies::default();
     for (text, at) in section.texts("trusted_proxies", "\"127.0.0.1\"")?.unwrap_or_default() {
-        trusted_proxies.add(&text).map_err(|what| at.error(what))?;
+        trusted_proxies.add(&text).map_err(|problem| at.error(problem))?;
     }
 
     if let Some((text, at)) = section.optional_text("direct_address", "https://s1.example.org")? {
         if trusted_proxies.is_empty() {
             return Err(at.error("it has no effect without trusted_proxies; add that or remove it"));
         }
-        trusted_proxies.direct_address = Some(page(&text).map_err(|what| at.error(what))?);
+        trusted_proxies.direct_address = Some(page(&text).map_err(|problem| at.error(problem))?);
     }
     Ok(trusted_proxies)
 }
 
-/// Reads `https` and the keys that belong to it.
+/// Reads `https`, and the `acme_…` keys that belong to it. Returns `None` if `https` is not set.
 fn https(
     section: &mut Section<'_>,
     has_certificate: bool,
@@ -203,7 +224,7 @@ fn https(
         },
     };
 
-    // `acme` has taken these keys if it ran, so any that remain are unused.
+    // With `https = "acme"`, these keys were removed above. Any that remain would have no effect.
     for key in ["acme_directory", "acme_authority", "acme_email"] {
         if let Some((at, _)) = section.take(key) {
             return Err(
@@ -214,6 +235,7 @@ fn https(
     Ok(https)
 }
 
+/// Reads the `acme_…` keys. A file name is relative to the folder of the configuration file.
 fn acme(section: &mut Section<'_>) -> Result<Acme, ConfigError> {
     let folder = section.file().parent().unwrap_or(Path::new("."));
     let directory = match section.optional_text("acme_directory", LETS_ENCRYPT)? {
@@ -225,17 +247,18 @@ fn acme(section: &mut Section<'_>) -> Result<Acme, ConfigError> {
         }
     };
 
-    let authority = section.optional_text("acme_authority", "acme-root.pem")?;
+    let authority_file = section.optional_text("acme_authority", "acme-root.pem")?;
+    let authority = authority_file.map(|(file, _)| folder.join(file));
+
     let email = match section.optional_text("acme_email", "admin@example.org")? {
-        Some((email, at)) if !email.contains('@') => {
-            return Err(at.error(format!("{email:?} is not an email address")));
-        }
-        email => email.map(|(email, _)| email),
+        None => None,
+        Some((email, _)) if email.contains('@') => Some(email),
+        Some((email, at)) => return Err(at.error(format!("{email:?} is not an email address"))),
     };
-    Ok(Acme { directory, authority: authority.map(|(file, _)| folder.join(file)), email })
+    Ok(Acme { directory, authority, email })
 }
 
-/// The files of a certificate that browsers trust, if they are named.
+/// Reads `certificate` and `key`, which must be set together. Returns `None` if neither is set.
 fn certificate(section: &mut Section<'_>) -> Result<Option<Certificate>, ConfigError> {
     let folder = section.file().parent().unwrap_or(Path::new("."));
     if let Some((chain, _)) = section.optional_text("certificate", "fullchain.pem")? {
@@ -251,7 +274,8 @@ fn certificate(section: &mut Section<'_>) -> Result<Option<Certificate>, ConfigE
     }
 }
 
-/// Reads a `guests` setting, with `default` as the default.
+/// Reads the key `guests`, which the top level and `[irc]` have too. Returns `default` if it is not
+/// set.
 pub(super) fn guests(
     section: &mut Section<'_>,
     default: GuestPolicy,
@@ -260,49 +284,52 @@ pub(super) fn guests(
     Ok(if is_allowed { GuestPolicy::Allowed } else { GuestPolicy::Refused })
 }
 
-/// Returns the web app origin of a listed server. On loopback it defaults to the server's address.
+/// The origin of another server's web app: the one in its entry, or else the default on loopback.
 fn web_address_of(server: &ListedServer) -> Option<String> {
     server.page.clone().or_else(|| loopback_origin(&server.addr))
 }
 
-/// The default web app origin of a server at this address, if that is on loopback.
+/// The default origin of the web app of a server whose UDP address is `addr`. `None` unless that
+/// address is on loopback.
 pub(crate) fn loopback_origin(addr: &str) -> Option<String> {
     let socket: SocketAddr = addr.parse().ok()?;
     socket.ip().is_loopback().then(|| format!("http://{addr}"))
 }
 
-/// Normalizes an origin as browsers do: lowercase, and without the default port.
+/// Checks the origin of a web app, and normalizes it as browsers do: in lowercase, and without the
+/// default port. For example, `HTTPS://Chat.Example.org:443/` becomes `https://chat.example.org`.
+/// Plain `http://` is accepted only on loopback.
 ///
 /// # Errors
-/// What is wrong and how to fix it.
+/// The text is not such an origin. The error says what is wrong and how to fix it.
 #[doc(hidden)]
 pub fn page(text: &str) -> Result<String, String> {
-    let wrong = |what: &str| {
+    let invalid = |problem: &str| {
         Err(format!(
-            "{text:?} {what}; use the address that people open, as in \
+            "{text:?} {problem}; use the address that people open, as in \
              \"https://chat.example.org\""
         ))
     };
     let lower = text.to_ascii_lowercase();
     let Some((scheme, rest)) = lower.split_once("://") else {
-        return wrong("does not begin with https://");
+        return invalid("does not begin with https://");
     };
 
-    let authority = rest.strip_suffix('/').unwrap_or(rest);
-    let (host, port) = match authority.rsplit_once(':') {
+    let host_and_port = rest.strip_suffix('/').unwrap_or(rest);
+    let (host, port) = match host_and_port.rsplit_once(':') {
         // The last colon may be inside a bracketed IPv6 address.
         Some((host, port)) if !port.ends_with(']') => (host, Some(port)),
-        _ => (authority, None),
+        _ => (host_and_port, None),
     };
-    if !is_valid_host(host) || !port.is_none_or(is_valid_port) {
-        return wrong("must contain only a host and an optional port");
+    if !is_valid_host(host) || port.is_some_and(|port| !is_valid_port(port)) {
+        return invalid("must contain only a host and an optional port");
     }
 
     let default_port = match scheme {
         "https" => "443",
         "http" if is_loopback(host) => "80",
-        "http" => return wrong("is not encrypted"),
-        _ => return wrong("does not begin with https://"),
+        "http" => return invalid("is not encrypted"),
+        _ => return invalid("does not begin with https://"),
     };
     let port = port.map(|port| port.trim_start_matches('0'));
     match port.filter(|port| *port != default_port) {
@@ -325,7 +352,7 @@ fn is_valid_port(port: &str) -> bool {
     port.bytes().all(|c| c.is_ascii_digit()) && port.parse::<u16>().is_ok_and(|port| port != 0)
 }
 
-/// Whether the host of an address is loopback.
+/// Whether `host` is `localhost` or a loopback IP address. An IPv6 address may be in brackets.
 pub(crate) fn is_loopback(host: &str) -> bool {
     let address = host.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
     host == "localhost" || address.is_ok_and(|address| address.to_canonical().is_loopback())
@@ -346,25 +373,25 @@ mod tests {
             ("http://localhost:80/", "http://localhost"),
             ("http://[::1]:7400", "http://[::1]:7400"),
         ];
-        for (given, written) in good {
-            assert_eq!(page(given).as_deref(), Ok(written));
+        for (given, normalized) in good {
+            assert_eq!(page(given).as_deref(), Ok(normalized));
         }
     }
 
     #[test]
     fn tcp_addresses_omit_defaults_and_unreachable_loopback() {
-        let announced = |udp: &str, known: &str, listen: &[&str]| {
+        let announced = |udp: &str, listed: &str, listen: &[&str]| {
             let listen = listen.iter().map(|address| address.parse().unwrap()).collect();
             let web = Web { listen, ..Web::default() };
-            web.tcp_addresses(udp.parse().unwrap(), known).join(" ")
+            web.tcp_addresses(udp.parse().unwrap(), listed).join(" ")
         };
         let udp = "10.0.0.1:7400";
-        let known = "chat.example.org:7400";
-        assert_eq!(announced(udp, known, &["0.0.0.0:7400", "10.0.0.1:443", "127.0.0.1:80"]), "");
-        let elsewhere = announced(udp, known, &["0.0.0.0:8443", "10.0.0.1:22", "192.0.2.7:443"]);
+        let listed = "chat.example.org:7400";
+        assert_eq!(announced(udp, listed, &["0.0.0.0:7400", "10.0.0.1:443", "127.0.0.1:80"]), "");
+        let elsewhere = announced(udp, listed, &["0.0.0.0:8443", "10.0.0.1:22", "192.0.2.7:443"]);
         assert_eq!(elsewhere, "chat.example.org:8443 chat.example.org:22 192.0.2.7:443");
-        let here = "127.0.0.1:7400";
-        assert_eq!(announced(here, here, &[here, "[::1]:8443"]), "[::1]:8443");
+        let loopback = "127.0.0.1:7400";
+        assert_eq!(announced(loopback, loopback, &[loopback, "[::1]:8443"]), "[::1]:8443");
     }
 
     #[test]

@@ -3,6 +3,10 @@
 //! The control socket is a Unix socket that belongs to the server's data folder. Each connection
 //! carries one [`Command`], as a line of JSON. The server answers with [`Reply`] lines: any number
 //! of progress messages and then the outcome, or a notice that raw bytes follow.
+//!
+//! Each public function sends one command to the server that `config` describes, and blocks until
+//! the outcome. A `report` argument receives the progress messages. A returned `String` is the text
+//! of the server's final reply.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::SocketAddr;
@@ -18,12 +22,16 @@ use crate::config::Config;
 use crate::data_dir::{self, DataDirError};
 
 /// The maximum length of a reply line, in bytes.
-const REPLY_BYTES: u64 = 64 * 1024;
+const REPLY_BYTES_MAX: u64 = 64 * 1024;
 /// How long a server has to exit after it agreed to stop.
 const EXIT_LIMIT: Duration = Duration::from_secs(10);
-
-/// How long a server has to report its address. A healthy server replies immediately.
+/// How often the data folder's lock is checked while waiting for that exit.
+const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// How long a server has to report its address, or whether it is ready. A healthy server replies
+/// immediately.
 const ANSWER_LIMIT: Duration = Duration::from_secs(2);
+/// How long a server has to report the state of its links.
+const LINK_SUMMARY_LIMIT: Duration = Duration::from_secs(10);
 
 /// Why a command to a running server failed.
 #[derive(Debug, thiserror::Error)]
@@ -55,26 +63,29 @@ pub enum ControlError {
 }
 
 /// A command that was sent and awaits replies.
-struct PendingCommand(BufReader<UnixStream>);
+struct PendingCommand {
+    connection: BufReader<UnixStream>,
+}
 
 impl PendingCommand {
+    /// Sends a command to the server that uses the data folder `data`.
     fn send(data: &Path, command: &Command) -> Result<Self, ControlError> {
         let mut stream = socket::connect(data)
             .map_err(|source| ControlError::NotRunning { data: data.to_owned(), source })?;
         let mut line = serde_json::to_vec(command).map_err(io::Error::from)?;
         line.push(b'\n');
         stream.write_all(&line)?;
-        Ok(Self(BufReader::new(stream)))
+        Ok(Self { connection: BufReader::new(stream) })
     }
 
     fn set_reply_timeout(&self, limit: Duration) -> io::Result<()> {
-        self.0.get_ref().set_read_timeout(Some(limit))
+        self.connection.get_ref().set_read_timeout(Some(limit))
     }
 
-    /// Reads the next reply, and turns a refusal into an error.
-    fn reply(&mut self) -> Result<Reply, ControlError> {
+    /// Reads the next reply. A [`Reply::Error`] is returned as [`ControlError::Refused`].
+    fn next_reply(&mut self) -> Result<Reply, ControlError> {
         let mut line = String::new();
-        (&mut self.0).take(REPLY_BYTES).read_line(&mut line)?;
+        (&mut self.connection).take(REPLY_BYTES_MAX).read_line(&mut line)?;
         if line.is_empty() {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
@@ -85,26 +96,28 @@ impl PendingCommand {
         }
     }
 
-    /// Waits for the final reply, passing progress messages to `report`.
+    /// Waits for the final reply and returns its text. Passes progress messages to `report`.
     fn finish(&mut self, mut report: impl FnMut(&str)) -> Result<String, ControlError> {
         loop {
-            match self.reply()? {
+            match self.next_reply()? {
                 Reply::Progress(line) => report(&line),
-                Reply::Done(what) => return Ok(what),
-                Reply::Bytes | Reply::Error(_) => {
-                    return Err(ControlError::Refused(
-                        "unexpected response from the server".into(),
-                    ));
-                }
+                Reply::Done(outcome) => return Ok(outcome),
+                Reply::Bytes | Reply::Error(_) => return Err(unexpected_reply()),
             }
         }
     }
 }
 
-/// Drains a running server, waits until it has exited, and returns its final reply.
+fn unexpected_reply() -> ControlError {
+    ControlError::Refused("unexpected response from the server".into())
+}
+
+/// Drains a running server: it moves its clients away, waits up to `limit` until its events are
+/// replicated, and stops. Returns the server's final reply once it has exited.
 ///
 /// # Errors
-/// See [`ControlError`]. A server that could not be drained in time keeps running.
+/// See [`ControlError`]. With [`OnTimeout::Resume`], a server that could not be drained in time
+/// keeps running.
 pub fn drain(
     config: &Config,
     limit: Duration,
@@ -113,17 +126,17 @@ pub fn drain(
 ) -> Result<String, ControlError> {
     let limit_ms = u64::try_from(limit.as_millis()).unwrap_or(u64::MAX);
     let command = Command::Drain { limit_ms, otherwise: on_timeout };
-    let what = PendingCommand::send(&config.data, &command)?.finish(report)?;
-    let until = Instant::now() + EXIT_LIMIT;
+    let outcome = PendingCommand::send(&config.data, &command)?.finish(report)?;
+    let deadline = Instant::now() + EXIT_LIMIT;
 
-    // The lock is released when the process exits.
+    // The server holds its data folder's lock until its process exits.
     while let Err(DataDirError::InUse { .. }) = data_dir::check_free(&config.data) {
-        if Instant::now() >= until {
+        if Instant::now() >= deadline {
             return Err(ControlError::DidNotExit { data: config.data.clone() });
         }
-        std::thread::sleep(Duration::from_millis(10));
+        std::thread::sleep(EXIT_POLL_INTERVAL);
     }
-    Ok(what)
+    Ok(outcome)
 }
 
 /// Makes a running server reload its certificate and log level, and returns the outcome.
@@ -134,7 +147,8 @@ pub fn reload(config: &Config) -> Result<String, ControlError> {
     PendingCommand::send(&config.data, &Command::Reload)?.finish(|_| {})
 }
 
-/// Confirms the date of a running server, and returns the outcome.
+/// Tells a running server that the date on its clock is right, although it has jumped far ahead.
+/// Returns the outcome.
 ///
 /// # Errors
 /// See [`ControlError`].
@@ -160,7 +174,7 @@ pub fn live_link(config: &Config) -> Result<String, ControlError> {
 }
 
 /// Asks a running server for a link that makes whoever opens it first the owner. `report` receives
-/// the current owner.
+/// a note that names the current owner, and the form of the link for browsers.
 ///
 /// # Errors
 /// See [`ControlError`].
@@ -197,7 +211,7 @@ pub fn settings(config: &Config, command: SettingsCommand) -> Result<String, Con
     PendingCommand::send(&config.data, &Command::Settings { command })?.finish(|_| {})
 }
 
-/// Checks or sets up single sign-on.
+/// Has a running server check single sign-on. With a `setup`, it checks and stores new settings.
 #[doc(hidden)]
 pub fn sso(
     config: &Config,
@@ -235,11 +249,12 @@ pub fn has_owner(config: &Config) -> Result<bool, ControlError> {
     Ok(answer == "true")
 }
 
-/// Asks a running server how it is connected. Servers before 0.4.0 refuse.
+/// Asks a running server for the state of its connections to the other servers. Servers before
+/// 0.4.0 refuse.
 #[doc(hidden)]
 pub fn links(config: &Config) -> Result<LinkSummary, ControlError> {
     let mut pending = PendingCommand::send(&config.data, &Command::Links)?;
-    pending.set_reply_timeout(EXIT_LIMIT)?;
+    pending.set_reply_timeout(LINK_SUMMARY_LIMIT)?;
     let json = pending.finish(|_| {})?;
     Ok(serde_json::from_str(&json).map_err(io::Error::from)?)
 }
@@ -251,19 +266,20 @@ pub fn links(config: &Config) -> Result<LinkSummary, ControlError> {
 /// [`ControlError::NotRunning`].
 #[doc(hidden)]
 pub fn listen_address(config: &Config) -> Result<Option<SocketAddr>, ControlError> {
-    let answer = || {
+    let ask_for_address = || {
         let mut pending = PendingCommand::send(&config.data, &Command::Where)?;
         pending.set_reply_timeout(ANSWER_LIMIT)?;
         pending.finish(|_| {})
     };
-    match answer() {
+    match ask_for_address() {
         Ok(address) => Ok(address.parse().ok()),
         Err(error @ ControlError::NotRunning { .. }) => Err(error),
         Err(_) => Ok(None),
     }
 }
 
-/// Asks a running server for a backup, and returns a reader of its bytes.
+/// Asks a running server for a backup, and returns a reader of its bytes. If `with_keys` is true,
+/// the backup also contains the cluster's keys.
 ///
 /// # Errors
 /// See [`ControlError`].
@@ -284,11 +300,12 @@ pub(crate) fn export(config: &Config, query: ExportQuery) -> Result<Vec<u8>, Con
     Ok(bytes)
 }
 
-/// Sends a command whose answer is raw bytes, and returns the connection at the start of those.
+/// Sends a command whose answer is raw bytes. Returns the connection, from which those bytes are
+/// read next.
 fn open_stream(config: &Config, command: &Command) -> Result<BufReader<UnixStream>, ControlError> {
     let mut pending = PendingCommand::send(&config.data, command)?;
-    match pending.reply()? {
-        Reply::Bytes => Ok(pending.0),
-        _ => Err(ControlError::Refused("unexpected response from the server".into())),
+    match pending.next_reply()? {
+        Reply::Bytes => Ok(pending.connection),
+        _ => Err(unexpected_reply()),
     }
 }

@@ -1,4 +1,11 @@
-//! The control socket's file: private from creation, usable at any path length, and never stale.
+//! Creates and connects to `control.sock`, the Unix socket in the data folder on which a running
+//! server takes the operator's commands.
+//!
+//! The socket is created under a temporary name, and gets its real name only once other users can't
+//! access it. That also replaces a socket that a crashed server has left behind.
+//!
+//! A data folder's path may be too long for a socket address. The folder is then opened, and
+//! reached through the short path `/proc/self/fd/N`.
 
 use std::fs::{self, File};
 use std::io;
@@ -10,27 +17,32 @@ use std::path::{Path, PathBuf};
 use chatty_runtime::system::files;
 use tokio::net::UnixListener;
 
-/// In the data folder.
+/// The socket's file name in the data folder.
 const NAME: &str = "control.sock";
-/// A socket address holds at most 107 bytes. Paths of this length or more go through the folder's
-/// file descriptor.
+/// What is appended to [`NAME`] while the socket is being created.
+const TEMPORARY_SUFFIX: &str = ".new";
+/// The longest socket path that is used directly, in bytes. A socket address holds at most 107.
 const PATH_BYTES_MAX: usize = 100;
 
-/// A folder, and a path to it that is short enough for a socket's address.
-struct Folder {
+/// A path to the data folder that is short enough for a socket address. It is valid until this
+/// value is dropped.
+struct ShortFolderPath {
     path: PathBuf,
-    // The path may go through this descriptor.
-    _open: Option<File>,
+    /// The open folder, if `path` goes through its file descriptor.
+    _descriptor: Option<File>,
 }
 
-impl Folder {
-    fn of(dir: &Path) -> io::Result<Self> {
-        if dir.as_os_str().len() + "/".len() + NAME.len() + ".new".len() <= PATH_BYTES_MAX {
-            return Ok(Self { path: dir.to_owned(), _open: None });
+impl ShortFolderPath {
+    fn new(dir: &Path) -> io::Result<Self> {
+        let longest_path_bytes =
+            dir.as_os_str().len() + "/".len() + NAME.len() + TEMPORARY_SUFFIX.len();
+        if longest_path_bytes <= PATH_BYTES_MAX {
+            return Ok(Self { path: dir.to_owned(), _descriptor: None });
         }
-        let open = File::open(dir)?;
-        let path = PathBuf::from(format!("/proc/self/fd/{}", open.as_raw_fd()));
-        Ok(Self { path, _open: Some(open) })
+
+        let descriptor = File::open(dir)?;
+        let path = PathBuf::from(format!("/proc/self/fd/{}", descriptor.as_raw_fd()));
+        Ok(Self { path, _descriptor: Some(descriptor) })
     }
 }
 
@@ -41,21 +53,21 @@ pub(crate) struct Socket {
 }
 
 impl Socket {
-    /// Creates the socket. The caller holds the data folder's lock, so any existing socket is
-    /// stale. Must be called inside a tokio runtime.
+    /// Creates the socket in the data folder `dir`. Must be called inside a tokio runtime. The
+    /// caller must hold the folder's lock, which proves that no server uses an existing socket.
     ///
     /// # Errors
     /// Any I/O error.
     pub(crate) fn bind(dir: &Path) -> io::Result<Self> {
-        let folder = Folder::of(dir)?;
-        let new = folder.path.join(format!("{NAME}.new"));
-        files::remove(&new)?;
-        let listener = StdListener::bind(&new)?;
+        let folder = ShortFolderPath::new(dir)?;
+        let temporary = folder.path.join(format!("{NAME}{TEMPORARY_SUFFIX}"));
+        files::remove(&temporary)?;
+        let listener = StdListener::bind(&temporary)?;
         listener.set_nonblocking(true)?;
 
-        // Rename it into place only once it is private. That also replaces a stale socket.
-        fs::set_permissions(&new, fs::Permissions::from_mode(0o600))?;
-        fs::rename(&new, folder.path.join(NAME))?;
+        // Make the socket private before it gets its real name.
+        fs::set_permissions(&temporary, fs::Permissions::from_mode(0o600))?;
+        fs::rename(&temporary, folder.path.join(NAME))?;
         Ok(Self { listener: UnixListener::from_std(listener)?, file: dir.join(NAME) })
     }
 
@@ -73,5 +85,6 @@ impl Drop for Socket {
 
 /// Connects to the server that uses a data folder.
 pub(super) fn connect(dir: &Path) -> io::Result<StdStream> {
-    StdStream::connect(Folder::of(dir)?.path.join(NAME))
+    let folder = ShortFolderPath::new(dir)?;
+    StdStream::connect(folder.path.join(NAME))
 }
