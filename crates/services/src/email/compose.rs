@@ -1,5 +1,7 @@
 //! Turns an [`Email`] from the core into a message for SMTP: its headers, and its text in the
 //! recipient's language. The text is a list of [`Block`]s, which [`page`] renders.
+//!
+//! Names such as `mail-open` are the IDs of translated texts in `web/locales/*/mail.ftl`.
 
 use chatty_core::chat::email::{Email, EmailContent, MissedMessage};
 use chatty_core::types::message_link;
@@ -16,14 +18,21 @@ fn header(name: &'static str, value: String) -> HeaderValue {
     HeaderValue::new(HeaderName::new_from_ascii_str(name), value)
 }
 
+/// The error for an email that can't be composed, for example because its address is invalid.
 fn unwritable(error: impl ToString) -> SmtpError {
     SmtpError::Unwritable(error.to_string())
 }
 
-/// Starts a message with the headers that all emails have. `chat` becomes the name of the sender.
-fn envelope(from: &Address, chat: &str, to: &str, id: u128) -> Result<MessageBuilder, SmtpError> {
+/// Starts a message with the headers that all emails have. `chat_name` becomes the sender's name,
+/// and `id` the unique part of the `Message-ID`.
+fn start_message(
+    from: &Address,
+    chat_name: &str,
+    to: &str,
+    id: u128,
+) -> Result<MessageBuilder, SmtpError> {
     Ok(Message::builder()
-        .from(Mailbox::new(Some(one_line(chat)), from.clone()))
+        .from(Mailbox::new(Some(one_line(chat_name)), from.clone()))
         .to(Mailbox::new(None, to.parse().map_err(unwritable)?))
         .message_id(Some(format!("<{id:032x}@{}>", from.domain())))
         // This header stops automatic replies (RFC 3834).
@@ -31,7 +40,7 @@ fn envelope(from: &Address, chat: &str, to: &str, id: u128) -> Result<MessageBui
 }
 
 /// Adds the subject, and the body as both plain text and HTML.
-fn finish(
+fn finish_message(
     builder: MessageBuilder,
     texts: Texts,
     subject: &str,
@@ -43,90 +52,125 @@ fn finish(
     builder.subject(subject).multipart(parts).map_err(unwritable)
 }
 
+/// Composes the email that `chatty-server email test` sends. `id` is for its `Message-ID`.
 pub(crate) fn test_message(from: &Address, to: &str, id: u128) -> Result<Message, SmtpError> {
     let body = Block::Paragraph("If you can read this, your chat can send email.".into());
-    finish(envelope(from, "chatty", to, id)?, Texts::of("en"), "A test from chatty", &[body])
+    let builder = start_message(from, "chatty", to, id)?;
+    finish_message(builder, Texts::of("en"), "A test from chatty", &[body])
 }
 
+/// The IDs of the texts of an email that consists of a paragraph, a button and a footer.
+struct TextIds {
+    subject: &'static str,
+    body: &'static str,
+    button: &'static str,
+    footer: &'static str,
+}
+
+const CONFIRMATION: TextIds = TextIds {
+    subject: "mail-confirm-subject",
+    body: "mail-confirm-body",
+    button: "mail-confirm-button",
+    footer: "mail-unexpected",
+};
+const ADDRESS_CHANGED: TextIds = TextIds {
+    subject: "mail-changed-subject",
+    body: "mail-changed-body",
+    button: "mail-open",
+    footer: "mail-changed-footer",
+};
+const RESET: TextIds = TextIds {
+    subject: "mail-reset-subject",
+    body: "mail-reset-body",
+    button: "mail-reset-button",
+    footer: "mail-unexpected",
+};
+const INVITATION: TextIds = TextIds {
+    subject: "mail-invitation-subject",
+    body: "mail-invitation-body",
+    button: "mail-invitation-button",
+    footer: "mail-unexpected",
+};
+
+/// Composes the message for an email from the core.
 pub(super) fn message(email: &Email, from: &Address) -> Result<Message, SmtpError> {
     let texts = Texts::of(&email.language);
-    let web = email.web_address.trim_end_matches('/');
+    let web_address = email.web_address.trim_end_matches('/');
     // A chat without a name goes by the host of its web app.
-    let chat = email.chat_name.as_deref().or(web.rsplit('/').next()).unwrap_or_default();
-    let mut builder = envelope(from, chat, &email.to, email.message_id)?;
+    let web_host = web_address.rsplit('/').next();
+    let chat_name = email.chat_name.as_deref().or(web_host).unwrap_or_default();
+    let mut builder = start_message(from, chat_name, &email.to, email.message_id)?;
 
-    // Every text gets the same placeholders, and uses those that it needs.
-    let text = |id, name: &str| texts.get(id, &[("chat", chat), ("name", name), ("inviter", name)]);
-    let link = |kind: &str, secret: &Secret| format!("{web}/#{kind}/{}", secret.reveal());
-    // Most emails are a paragraph, a button and a footer. The array has the IDs of their texts.
-    let with_button = |[subject, body, button, footer]: [&'static str; 4], name: &str, link| {
+    // Every text gets the same placeholders, and uses those that it needs. An email names at most
+    // one user, who fills both `name` and `inviter`.
+    let translate = |id: &'static str, user: &str| {
+        texts.get(id, &[("chat", chat_name), ("name", user), ("inviter", user)])
+    };
+    let secret_link =
+        |route: &str, secret: &Secret| format!("{web_address}/#{route}/{}", secret.reveal());
+    // Returns the subject and the blocks of an email whose button leads to `link`.
+    let with_button = |ids: TextIds, user: &str, link: String| {
         let blocks = vec![
-            Block::Paragraph(text(body, name)),
-            Block::Button(text(button, name), link),
-            Block::Footer(text(footer, name), None),
+            Block::Paragraph(translate(ids.body, user)),
+            Block::Button { label: translate(ids.button, user), link },
+            Block::Footer { text: translate(ids.footer, user), link: None },
         ];
-        (text(subject, name), blocks)
+        (translate(ids.subject, user), blocks)
     };
 
     let (subject, blocks) = match &email.content {
-        EmailContent::Confirmation { name, secret } => with_button(
-            ["mail-confirm-subject", "mail-confirm-body", "mail-confirm-button", "mail-unexpected"],
-            name,
-            link("confirm-email", secret),
-        ),
-        EmailContent::AddressChanged { name } => with_button(
-            ["mail-changed-subject", "mail-changed-body", "mail-open", "mail-changed-footer"],
-            name,
-            format!("{web}/"),
-        ),
-        EmailContent::Reset { name, secret } => with_button(
-            ["mail-reset-subject", "mail-reset-body", "mail-reset-button", "mail-unexpected"],
-            name,
-            link("reset", secret),
-        ),
-        EmailContent::Invitation { inviter, secret } => with_button(
-            [
-                "mail-invitation-subject",
-                "mail-invitation-body",
-                "mail-invitation-button",
-                "mail-unexpected",
-            ],
-            inviter,
-            link("join", secret),
-        ),
+        EmailContent::Confirmation { name, secret } => {
+            with_button(CONFIRMATION, name, secret_link("confirm-email", secret))
+        }
+        EmailContent::AddressChanged { name } => {
+            with_button(ADDRESS_CHANGED, name, format!("{web_address}/"))
+        }
+        EmailContent::Reset { name, secret } => {
+            with_button(RESET, name, secret_link("reset", secret))
+        }
+        EmailContent::Invitation { inviter, secret } => {
+            with_button(INVITATION, inviter, secret_link("join", secret))
+        }
         EmailContent::Missed { messages, unlisted, unsubscribe } => {
             // These headers let a mail client unsubscribe with one click (RFC 8058).
-            let one_click = format!("<{web}/email/unsubscribe/{}>", unsubscribe.reveal());
+            let one_click = format!("<{web_address}/email/unsubscribe/{}>", unsubscribe.reveal());
             builder = builder
                 .raw_header(header("List-Unsubscribe", one_click))
                 .raw_header(header("List-Unsubscribe-Post", "List-Unsubscribe=One-Click".into()));
 
             let mut blocks: Vec<_> =
-                messages.iter().map(|message| missed(texts, web, message)).collect();
-            let more = texts.get("mail-missed-more", &[("count", &unlisted.to_string())]);
+                messages.iter().map(|missed| missed_block(texts, web_address, missed)).collect();
+            // `unlisted` counts the missed messages that the email doesn't show.
             if *unlisted > 0 {
+                let more = texts.get("mail-missed-more", &[("count", &unlisted.to_string())]);
                 blocks.push(Block::Paragraph(more));
             }
-            blocks.extend([
-                Block::Button(text("mail-open", ""), format!("{web}/")),
-                Block::Footer(text("mail-unsubscribe", ""), Some(link("unsubscribe", unsubscribe))),
-            ]);
-            (text("mail-missed-subject", ""), blocks)
+
+            let no_user = "";
+            blocks.push(Block::Button {
+                label: translate("mail-open", no_user),
+                link: format!("{web_address}/"),
+            });
+            blocks.push(Block::Footer {
+                text: translate("mail-unsubscribe", no_user),
+                link: Some(secret_link("unsubscribe", unsubscribe)),
+            });
+            (translate("mail-missed-subject", no_user), blocks)
         }
         _ => return Err(unwritable("its kind is unknown")),
     };
-    finish(builder, texts, &subject, &blocks)
+    finish_message(builder, texts, &subject, &blocks)
 }
 
 /// The block for one missed mention or direct message.
-fn missed(texts: Texts, web: &str, missed: &MissedMessage) -> Block {
+fn missed_block(texts: Texts, web_address: &str, missed: &MissedMessage) -> Block {
     let author = texts.translate(&missed.author_label);
     let heading = match &missed.room {
         Some(room) => texts.get("mail-missed-mention", &[("author", &author), ("room", room)]),
         None => texts.get("mail-missed-direct", &[("author", &author)]),
     };
     let text = missed.summary.as_ref().map(|summary| texts.translate(summary));
-    Block::Message(heading, text, message_link::url(web, missed.message))
+    Block::Message { heading, text, link: message_link::url(web_address, missed.message) }
 }
 
 #[cfg(test)]
@@ -136,10 +180,14 @@ mod tests {
     #[test]
     fn names_and_text_add_no_headers_or_markup() {
         let hostile = "é\"\r\nBcc: eve@example.org\r\n\r\n<img src=x>";
-        let builder = envelope(&"chat@example.org".parse().unwrap(), hostile, "ann@example.org", 1);
-        let blocks =
-            [Block::Message(hostile.into(), Some(hostile.into()), "https://chat.example/".into())];
-        let message = finish(builder.unwrap(), Texts::of("en"), hostile, &blocks).unwrap();
+        let builder =
+            start_message(&"chat@example.org".parse().unwrap(), hostile, "ann@example.org", 1);
+        let blocks = [Block::Message {
+            heading: hostile.into(),
+            text: Some(hostile.into()),
+            link: "https://chat.example/".into(),
+        }];
+        let message = finish_message(builder.unwrap(), Texts::of("en"), hostile, &blocks).unwrap();
         assert!(message.formatted().is_ascii());
         assert!(
             !message

@@ -1,4 +1,10 @@
-//! Lets lettre use a TLS stream of ours, so that all outgoing connections verify certificates in one way.
+//! Adapts our own TLS stream to lettre, the SMTP library.
+//!
+//! With this adapter instead of lettre's TLS support, email verifies certificates in the same way
+//! as the server's other outgoing connections.
+//!
+//! lettre treats the stream as a new connection, and waits for the SMTP server's greeting. After
+//! STARTTLS, the server doesn't repeat its greeting, so the adapter supplies one.
 
 use std::io;
 use std::net::SocketAddr;
@@ -10,16 +16,19 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
 
+/// A TLS connection to an SMTP server. Reads return `greeting` first, and then data from `stream`.
 #[derive(Debug)]
 pub(super) struct Encrypted {
     pub(super) stream: TlsStream<TcpStream>,
-    /// What is read first. lettre expects a greeting, which a server doesn't repeat after STARTTLS.
+    /// The unread part of the substitute greeting. It is empty from the start if the server sends a
+    /// greeting itself.
     pub(super) greeting: &'static [u8],
 }
 
 impl AsyncTokioStream for Encrypted {
     fn peer_addr(&self) -> io::Result<SocketAddr> {
-        self.stream.get_ref().0.peer_addr()
+        let (tcp, _tls_session) = self.stream.get_ref();
+        tcp.peer_addr()
     }
 }
 
@@ -32,6 +41,7 @@ impl AsyncRead for Encrypted {
         if self.greeting.is_empty() {
             Pin::new(&mut self.stream).poll_read(context, buffer)
         } else {
+            // Reading from a slice advances it past the bytes that were read.
             Pin::new(&mut self.greeting).poll_read(context, buffer)
         }
     }

@@ -1,29 +1,34 @@
-//! Renders the body of an email as plain text and as HTML. Every text is escaped here, and only
-//! here.
+//! Renders the body of an email, a list of [`Block`]s, as plain text and as HTML.
+//!
+//! Blocks hold raw text, which may come from users. This file does all the escaping. It also passes
+//! texts through `plain`, which replaces control characters other than line breaks.
 
 use chatty_core::types::text::plain;
 
 /// One part of the body of an email.
 pub(super) enum Block {
+    /// Ordinary text.
     Paragraph(String),
-    /// A quoted chat message: a heading, the text if it is shown, and a link to the message.
-    Message(String, Option<String>, String),
-    /// A label and a link.
-    Button(String, String),
-    /// Small print, and an optional link that it is the label of.
-    Footer(String, Option<String>),
+    /// A quoted chat message with a link to it. `text` is `None` if the email doesn't show it.
+    Message { heading: String, text: Option<String>, link: String },
+    /// A prominent link.
+    Button { label: String, link: String },
+    /// Small print. If there is a `link`, the text is its label.
+    Footer { text: String, link: Option<String> },
 }
 
-/// A name or a subject, without line breaks and control characters.
+/// Removes line breaks and control characters from a text, such as a name or a subject.
 pub(super) fn one_line(text: &str) -> String {
     plain(text).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
+/// Escapes a text for HTML content or a quoted attribute. Line breaks become `<br>`.
 fn escape(text: &str) -> String {
     let text = plain(text).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     text.replace('"', "&quot;").replace('\n', "<br>")
 }
 
+/// An HTML link. `style` is inline CSS, and is not escaped.
 fn anchor(label: &str, link: &str, style: &str) -> String {
     format!(r#"<a href="{}" style="{style}">{}</a>"#, escape(link), escape(label))
 }
@@ -31,13 +36,13 @@ fn anchor(label: &str, link: &str, style: &str) -> String {
 impl Block {
     fn to_plain(&self) -> String {
         match self {
-            Self::Paragraph(text) | Self::Footer(text, None) => one_line(text),
-            Self::Message(heading, text, link) => {
+            Self::Paragraph(text) | Self::Footer { text, link: None } => one_line(text),
+            Self::Message { heading, text, link } => {
                 let text = plain(text.as_deref().unwrap_or_default());
                 let quoted: String = text.lines().map(|line| format!("> {line}\n")).collect();
                 format!("{}\n{quoted}{link}", one_line(heading))
             }
-            Self::Button(label, link) | Self::Footer(label, Some(link)) => {
+            Self::Button { label, link } | Self::Footer { text: label, link: Some(link) } => {
                 format!("{}\n{link}", one_line(label))
             }
         }
@@ -46,17 +51,17 @@ impl Block {
     fn to_html(&self) -> String {
         match self {
             Self::Paragraph(text) => format!("<p>{}</p>", escape(text)),
-            Self::Message(heading, text, link) => format!(
+            Self::Message { heading, text, link } => format!(
                 r#"<p style="border-left:3px solid #c9ced6;padding-left:12px">{}<br>{}</p>"#,
                 anchor(heading, link, "color:#1f5fc4;font-weight:600;text-decoration:none"),
                 escape(text.as_deref().unwrap_or_default()),
             ),
-            Self::Button(label, link) => {
+            Self::Button { label, link } => {
                 let style = "display:inline-block;padding:10px 18px;border-radius:6px;\
                              background:#1f5fc4;color:#fff;font-weight:600;text-decoration:none";
                 format!(r#"<p style="margin:24px 0">{}</p>"#, anchor(label, link, style))
             }
-            Self::Footer(text, link) => {
+            Self::Footer { text, link } => {
                 let content = match link {
                     Some(url) => anchor(text, url, "color:inherit"),
                     None => escape(text),
@@ -67,10 +72,12 @@ impl Block {
     }
 }
 
+/// Renders the plain-text body, with a blank line between blocks.
 pub(super) fn to_plain(blocks: &[Block]) -> String {
     blocks.iter().map(Block::to_plain).collect::<Vec<_>>().join("\n\n") + "\n"
 }
 
+/// Renders the HTML body as a whole document. `language` is a tag such as `en`, and is not escaped.
 pub(super) fn to_html(language: &str, title: &str, blocks: &[Block]) -> String {
     let title = escape(title);
     let body = blocks.iter().map(Block::to_html).collect::<Vec<_>>().join("\n");
