@@ -1,8 +1,12 @@
 //! Both sides of `chatty-server export`, which writes all conversations to a folder.
 //!
-//! The command ([`export`]) asks a running server ([`answer`]) for one conversation or one page of
-//! messages at a time, so the server keeps no state for it. The command reads attached files
-//! directly from the data folder.
+//! The command runs [`export`], which sends queries to a running server over the control socket.
+//! The server runs `answer` for each. A query asks for one small part, such as the next
+//! conversation, a page of its messages or a user's profile. It says where to continue, so the
+//! server keeps no state for an export. The answers are encoded with postcard.
+//!
+//! Attached files don't pass through the server: the command reads them directly from the data
+//! folder. The export's format belongs to `chatty_archive`.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -31,12 +35,16 @@ use crate::config::Config;
 use crate::control::{self, ControlError, ExportQuery};
 use crate::system::console::print_err;
 
-/// Consecutive messages of one conversation.
+/// The account and the name of each user who has reacted to a message.
+type Reactors = Vec<(AccountId, String)>;
+
+/// Consecutive messages of one conversation. This is the answer to [`ExportQuery::Page`].
 #[derive(Serialize, Deserialize)]
 struct Page {
-    /// Each message, with the accounts and names of those who reacted to it. That list is empty if
-    /// the message itself names them all.
-    messages: Vec<(Line, Vec<(AccountId, String)>)>,
+    /// Each message, with the users who reacted to it. That list is empty if the message itself
+    /// names them all.
+    messages: Vec<(Line, Reactors)>,
+    /// Whether more messages may follow.
     more: bool,
 }
 
@@ -49,12 +57,14 @@ pub enum ExportError {
     Write(#[from] io::Error),
 }
 
-/// Answers a query in the server.
+/// Answers a query in the server, and returns the encoded answer. `inbox` reaches the replica's
+/// state in memory, and `reader` the database.
 pub(crate) async fn answer(
     query: ExportQuery,
     inbox: &InboxSender,
     reader: FjallReader,
 ) -> Result<Vec<u8>, String> {
+    // `inbox.request` returns `None` if the server is stopping.
     let stopping = || "the server is stopping".to_owned();
     if inbox.request(|replica, _| replica.state()).await == Some(ServerState::CatchingUp) {
         return Err("the server is catching up; wait, or export from another one".into());
@@ -62,6 +72,7 @@ pub(crate) async fn answer(
 
     match query {
         ExportQuery::Step { after } => {
+            // An export begins by asking for the first conversation.
             if after.is_none() {
                 inbox
                     .request(|replica, now| replica.audit(now, AuditAction::ExportStarted, ""))
@@ -71,8 +82,8 @@ pub(crate) async fn answer(
             step.map(|step| to_bytes(&step)).ok_or_else(stopping)
         }
         ExportQuery::Page { room, after } => {
-            let page = tokio::task::spawn_blocking(move || read_page(&reader, room, after)).await;
-            let page = page.map_err(|_| stopping())?.map_err(|error| error.to_string())?;
+            let read = tokio::task::spawn_blocking(move || read_page(&reader, room, after)).await;
+            let page = read.map_err(|_| stopping())?.map_err(|error| error.to_string())?;
             Ok(to_bytes(&page))
         }
         ExportQuery::Details { room } => {
@@ -91,27 +102,33 @@ pub(crate) async fn answer(
             let id: ImageId = id.parse().map_err(|()| "malformed image ID")?;
             let event = inbox.request(move |replica, _| replica.export_image(id)).await;
             let event = event.ok_or_else(stopping)?;
-            let image = tokio::task::spawn_blocking(move || read_image(&reader, event, id)).await;
-            let image = image.map_err(|_| stopping())?.map_err(|error| error.to_string())?;
+            let read = tokio::task::spawn_blocking(move || read_image(&reader, event, id)).await;
+            let image = read.map_err(|_| stopping())?.map_err(|error| error.to_string())?;
             Ok(to_bytes(&image))
         }
     }
 }
 
+/// Reads the bytes of the image `id` from the event that holds it. Returns `None` if there is no
+/// such event, or if it does not have that image.
 fn read_image(
     reader: &FjallReader,
     event: Option<EventId>,
     id: ImageId,
 ) -> Result<Option<Vec<u8>>, StoreError> {
     let Some(EventId { log, seq }) = event else { return Ok(None) };
-    let entries = reader.with_view(|snapshot| snapshot.events(log, seq, seq, 1))?;
+    // A read returns its first event even if that exceeds the byte limit.
+    let bytes_max = 1;
+    let entries = reader.with_view(|snapshot| snapshot.events(log, seq, seq, bytes_max))?;
     Ok(entries.first().and_then(|entry| entry.event.image(id)))
 }
 
-/// Reads the room's messages after `key`.
+/// Reads a page of the room's messages that follow the timeline position `key`.
 fn read_page(reader: &FjallReader, room: RoomId, key: Key) -> Result<Page, StoreError> {
     let selection = Selection::After { key, limit: PAGE_LINES_MAX };
-    let query = Query::Select { room, selection, within: reader.durable().borrow().clone().into() };
+    // Select only among the events that are synced to disk.
+    let synced_events = reader.durable().borrow().clone();
+    let query = Query::Select { room, selection, within: synced_events.into() };
     reader.with_view(|snapshot| {
         let Rows::Page(messages, more) = store::answer(snapshot, &query)? else {
             return Err(StoreError::Corrupt("a selection did not yield a page".into()));
@@ -119,9 +136,13 @@ fn read_page(reader: &FjallReader, room: RoomId, key: Key) -> Result<Page, Store
 
         let with_reactors = |entry: Line| {
             let annotations = entry.event.details().annotations.unwrap_or_default();
-            let mut reactions = annotations.reactions.iter().chain(&annotations.notes.votes);
-            // A message names only the first users of each reaction. The stored record has all.
-            let omits_users = reactions.any(|reaction| reaction.count() > reaction.users.len());
+            let mut reactions_and_votes =
+                annotations.reactions.iter().chain(&annotations.notes.votes);
+
+            // A message names only the first users of each reaction or poll vote. If it omits any,
+            // read its record of annotations from the database, which names them all.
+            let omits_users =
+                reactions_and_votes.any(|reaction| reaction.count() > reaction.users.len());
             let record = match entry.identity() {
                 Some(message) if omits_users => snapshot.annotations(&message)?,
                 _ => None,
@@ -145,6 +166,7 @@ pub fn export(config: &Config, folder: &Path) -> Result<ExportSummary, ExportErr
     let spinner = ProgressBar::new_spinner().with_finish(ProgressFinish::AndClear);
 
     while let Some(room) = step.room {
+        // Details are exported only for rooms. A conversation without a name is a direct one.
         let details = match room.name {
             Some(_) => request_if_supported(config, ExportQuery::Details { room: room.id })?,
             None => ExportDetails::default(),
@@ -159,6 +181,7 @@ pub fn export(config: &Config, folder: &Path) -> Result<ExportSummary, ExportErr
     }
 
     write_profiles_and_emoji(config, &mut writer)?;
+    // Tell the operator which kinds of data the export lacks.
     spinner.suspend(|| print_err(writer.left_out()));
     Ok(writer.finish()?)
 }
@@ -171,46 +194,52 @@ fn write_messages(
     files: &FileFolder,
     spinner: &ProgressBar,
 ) -> Result<(), ExportError> {
-    let mut next = Some(Key::MIN);
-    while let Some(after) = next {
+    let mut after = Key::MIN;
+    loop {
         let page: Page = request(config, ExportQuery::Page { room, after })?;
         for (entry, reactors) in &page.messages {
-            if let Some((message, file)) = entry.identity().zip(entry.event.details().file)
-                && let Err(error) = copy_file(writer, files, &message, &file)?
-            {
-                let mid = message.mid;
-                spinner
-                    .suspend(|| print_err(format!("left out the file of message {mid}: {error}")));
+            if let Some((message, file)) = entry.identity().zip(entry.event.details().file) {
+                let outcome = copy_attachment(writer, files, &message, &file)?;
+                if let CopyOutcome::Unreadable(error) = outcome {
+                    let warning = format!("left out the file of message {}: {error}", message.mid);
+                    spinner.suspend(|| print_err(warning));
+                }
             }
             writer.message(&entry.event, reactors)?;
         }
-
         spinner.set_message(writer.summary().to_string());
-        next = page.messages.last().map(|(last, _)| last.key()).filter(|_| page.more);
-        if page.more && next.is_none() {
-            return Err(ControlError::Refused(STILL_ERASING.into()).into());
+
+        if !page.more {
+            return Ok(());
         }
+        // An empty page gives no position to continue from. A server sends one while it is erasing
+        // expired messages.
+        let Some((last_entry, _)) = page.messages.last() else {
+            return Err(ControlError::Refused(STILL_ERASING.into()).into());
+        };
+        after = last_entry.key();
     }
-    Ok(())
 }
 
+/// Writes the profiles of all users whom the export has named so far, and the custom emoji.
 fn write_profiles_and_emoji(config: &Config, writer: &mut Writer) -> Result<(), ExportError> {
-    let image = |id: ImageId| request(config, ExportQuery::Image { id: id.to_string() });
+    let fetch_image = |id: ImageId| request(config, ExportQuery::Image { id: id.to_string() });
     for account in writer.users() {
         let user: ExportedUser = request_if_supported(config, ExportQuery::User { account })?;
         let photo = match user.profile.photo {
-            Some(id) => image(id)?,
+            Some(id) => fetch_image(id)?,
             None => None,
         };
         writer.profile(user, photo)?;
     }
 
     for emoji in request_if_supported::<Vec<CustomEmoji>>(config, ExportQuery::Emoji)? {
-        writer.emoji(emoji.name, image(emoji.image)?)?;
+        writer.emoji(emoji.name, fetch_image(emoji.image)?)?;
     }
     Ok(())
 }
 
+/// Sends a query to the running server, and decodes its answer.
 fn request<T: DeserializeOwned>(config: &Config, query: ExportQuery) -> Result<T, ControlError> {
     let bytes = control::export(config, query)?;
     postcard::from_bytes(&bytes).map_err(|error| io::Error::other(error).into())
@@ -234,35 +263,51 @@ fn request_if_supported<T: DeserializeOwned + Default>(
     }
 }
 
-/// Copies a file and its thumbnail. The outer error is a failure to write the export. The inner one
-/// is a failure to read the file, after which the export can go on without it.
-fn copy_file(
+/// How the copying of an attachment ended, if the export itself could be written.
+enum CopyOutcome {
+    /// The export has the file now, or there was nothing to copy.
+    Done,
+    /// The file could not be read from the data folder. The export can go on without it.
+    Unreadable(io::Error),
+}
+
+/// Copies a message's attached file and its thumbnail into the export.
+///
+/// # Errors
+/// The export could not be written.
+fn copy_attachment(
     writer: &Writer,
     files: &FileFolder,
     message: &Identity,
     file: &Attachment,
-) -> io::Result<io::Result<()>> {
+) -> io::Result<CopyOutcome> {
     let source = match files.open_verified(message, file) {
         Ok(source) => source,
-        Err(error) => return Ok(Err(error)),
+        Err(error) => return Ok(CopyOutcome::Unreadable(error)),
     };
 
-    // `new` is `None` if there is nothing to copy, for example because the export already has it.
-    let copy = |new: Option<NewFile>, parts: &mut dyn Iterator<Item = Part>| {
-        let Some(new) = new else { return Ok(Ok(())) };
-        let mut sink: File = new.create()?;
+    // Writes `parts` of the source to `target`. That is `None` if there is nothing to copy, for
+    // example because the export already has the file.
+    let copy_parts = |target: Option<NewFile>,
+                      parts: &mut dyn Iterator<Item = Part>|
+     -> io::Result<CopyOutcome> {
+        let Some(target) = target else { return Ok(CopyOutcome::Done) };
+        let mut output: File = target.create()?;
         for part in parts {
             match source.read(part) {
-                Ok(bytes) => sink.write_all(&bytes)?,
-                Err(error) => return Ok(Err(error)),
+                Ok(bytes) => output.write_all(&bytes)?,
+                Err(error) => return Ok(CopyOutcome::Unreadable(error)),
             }
         }
-        new.finish(&sink).map(Ok)
+        target.finish(&output)?;
+        Ok(CopyOutcome::Done)
     };
 
-    let copied = copy(writer.new_file(file), &mut (0..file.pieces()).map(Part::Piece))?;
-    if copied.is_err() {
-        return Ok(copied);
+    // A stored file consists of numbered pieces, and may also have a thumbnail.
+    let mut pieces = (0..file.pieces()).map(Part::Piece);
+    let outcome = copy_parts(writer.new_file(file), &mut pieces)?;
+    if matches!(outcome, CopyOutcome::Unreadable(_)) {
+        return Ok(outcome);
     }
-    copy(writer.new_thumbnail(file), &mut [Part::Thumbnail].into_iter())
+    copy_parts(writer.new_thumbnail(file), &mut [Part::Thumbnail].into_iter())
 }
