@@ -1,7 +1,10 @@
 //! Executes a change of the roster for a caller, and reports its progress.
 //!
 //! The roster is the numbered list of the cluster's servers, and a `disk` is the ID of one of them.
-//! The replica makes the change. This module polls it until the change is done, refused or stalled.
+//! The caller is an operator's command or a joining server, and receives [`Reply`] lines.
+//!
+//! The replica, which is the server's state machine, makes the change step by step. This module
+//! polls it through its `inbox` until the change is done, refused or stalled.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -24,12 +27,14 @@ use crate::monitoring::is_about_space;
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The shortest interval between progress messages.
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
-/// How long to wait without any progress. A stalled change is reverted sooner than this.
+/// How long to wait while the progress stays the same. The cluster reverts a stalled change sooner
+/// than this.
 const STALL_LIMIT: Duration = Duration::from_secs(60);
 /// How long a refusal must last before it is reported. Links need a moment to come up after a
 /// restart or another change.
 const REFUSAL_WAIT: Duration = Duration::from_millis(1500);
 
+/// The error for when `inbox.request` returns `None`.
 pub(crate) const STOPPING: &str = "the server is stopping";
 
 /// The roster on this server's disk.
@@ -52,34 +57,41 @@ pub(crate) async fn await_link(
     limit: Duration,
 ) -> bool {
     let reached = async {
-        while inbox.request(move |replica, _| replica.membership().is_linked(disk)).await
-            != Some(is_linked)
-        {
+        loop {
+            let current = inbox.request(move |replica, _| replica.membership().is_linked(disk));
+            if current.await == Some(is_linked) {
+                break;
+            }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
     tokio::time::timeout(limit, reached).await.is_ok()
 }
 
-/// Makes a change, and writes progress messages to `caller`.
+/// Makes a change, records it in the audit log, and writes progress messages to `caller`.
 ///
 /// # Errors
-/// It was refused or made no progress, or the caller is gone.
+/// The change was refused or made no progress, or the caller is gone.
 pub(crate) async fn apply(
     inbox: &InboxSender,
     change: RosterChange,
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<(), String> {
+    // The closure is cloned for each poll, so its state is shared through `Arc`s.
     let change = Arc::new(change);
     let has_started = Arc::new(AtomicBool::new(false));
     follow(inbox, caller, move |replica, now| {
         let progress = replica.change_roster(now, &change);
 
         // A change is audited when it is done, but a removal when it starts: a server that has
-        // removed itself can't write a record afterwards.
+        // removed itself can't write a record afterwards. A change that is done at the first poll
+        // is not audited.
         let is_removal = matches!(*change, RosterChange::Remove(_));
         let is_record_due = match progress {
-            Progress::Working(_) => !has_started.swap(true, Ordering::Relaxed) && is_removal,
+            Progress::Working(_) => {
+                let had_started = has_started.swap(true, Ordering::Relaxed);
+                is_removal && !had_started
+            }
             Progress::Done => has_started.load(Ordering::Relaxed) && !is_removal,
             Progress::Refused(_) => false,
         };
@@ -93,19 +105,20 @@ pub(crate) async fn apply(
 
 /// Records a change in the audit log.
 fn audit(replica: &mut Replica, now: Now, change: &RosterChange) {
-    let name = |disk: &ServerId| {
+    // The key in a `SetAddress` may be derived from a disk. `member_with_key` accepts both kinds.
+    let name_of = |key: &ServerId| {
         let member = replica
             .membership()
             .saved()
-            .and_then(|stored| stored.view.roster.member_with_key(*disk));
+            .and_then(|stored| stored.view.roster.member_with_key(*key));
         member.map(|member| member.name.to_string()).unwrap_or_default()
     };
 
     let (action, detail) = match change {
-        RosterChange::Add(candidate) => (AuditAction::ServerAdded, name(&candidate.disk)),
-        RosterChange::Remove(disk) => (AuditAction::ServerRemovalStarted, name(disk)),
+        RosterChange::Add(candidate) => (AuditAction::ServerAdded, name_of(&candidate.disk)),
+        RosterChange::Remove(disk) => (AuditAction::ServerRemovalStarted, name_of(disk)),
         RosterChange::SetAddress(disk, _) | RosterChange::SetSite(disk, _) => {
-            (AuditAction::ServerMoved, name(disk))
+            (AuditAction::ServerMoved, name_of(disk))
         }
         RosterChange::RevokeLinks(_) => (AuditAction::JoinLinksRevoked, String::new()),
         RosterChange::SetPublicName(_) => (AuditAction::SettingChanged, PUBLIC_NAME.key.to_owned()),
@@ -114,7 +127,8 @@ fn audit(replica: &mut Replica, now: Now, change: &RosterChange) {
     replica.audit(now, action, &detail);
 }
 
-/// Repeats `step` in the replica's task until it is done, and writes its progress to `caller`.
+/// Runs `step` on the replica again and again until it returns [`Progress::Done`], and writes its
+/// progress to `caller`.
 ///
 /// # Errors
 /// As for [`apply`].
@@ -123,43 +137,45 @@ pub(crate) async fn follow(
     caller: &mut (impl AsyncWrite + Unpin),
     step: impl Fn(&mut Replica, Now) -> Progress + Clone + Send + 'static,
 ) -> Result<(), String> {
-    let mut last = Progress::Done;
-    let mut changed_at = Instant::now();
+    // The latest result of `step`, and since when it has been the same. The first poll replaces
+    // this initial value.
+    let mut progress = Progress::Done;
+    let mut progress_since = Instant::now();
+    // The last message that the caller got, and when.
     let mut reported = String::new();
     let mut reported_at = Instant::now();
+
     loop {
-        let mut progress = inbox.request(step.clone()).await.ok_or(STOPPING)?;
-        if let Progress::Working(what) = &mut progress {
-            append_space_problem(inbox, what).await;
+        let mut polled = inbox.request(step.clone()).await.ok_or(STOPPING)?;
+        if let Progress::Working(message) = &mut polled {
+            append_space_problem(inbox, message).await;
+        }
+        if polled != progress {
+            progress = polled;
+            progress_since = Instant::now();
         }
 
-        if progress != last {
-            last = progress;
-            changed_at = Instant::now();
-        }
-
-        match &last {
+        match &progress {
             Progress::Done => return Ok(()),
-            Progress::Refused(reason) if changed_at.elapsed() >= REFUSAL_WAIT => {
-                return Err(reason.clone());
+            Progress::Refused(reason) => {
+                if progress_since.elapsed() >= REFUSAL_WAIT {
+                    return Err(reason.clone());
+                }
             }
-            Progress::Working(what) if changed_at.elapsed() >= STALL_LIMIT => {
-                return Err(format!(
-                    "no progress for a minute ({what}). It may still happen: check with `chatty \
-                     health`, and repeat this command"
-                ));
+            Progress::Working(message) => {
+                if progress_since.elapsed() >= STALL_LIMIT {
+                    return Err(format!(
+                        "no progress for a minute ({message}). It may still happen: check with \
+                         `chatty health`, and repeat this command"
+                    ));
+                }
+                if *message != reported && reported_at.elapsed() >= REPORT_INTERVAL {
+                    reported = message.clone();
+                    reported_at = Instant::now();
+                    let reply = Reply::Progress(message.clone());
+                    reply.send(caller).await.map_err(|error| error.to_string())?;
+                }
             }
-            Progress::Working(what)
-                if *what != reported && reported_at.elapsed() >= REPORT_INTERVAL =>
-            {
-                reported = what.clone();
-                reported_at = Instant::now();
-                Reply::Progress(what.clone())
-                    .send(caller)
-                    .await
-                    .map_err(|reason| reason.to_string())?;
-            }
-            Progress::Refused(_) | Progress::Working(_) => {}
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }

@@ -1,4 +1,4 @@
-//! Join links: `chatty://HOST:PORT,…/#AUTHORITY/server/SECRET`.
+//! Writes and parses join links: `chatty://HOST:PORT,…/#AUTHORITY/server/TICKET`.
 //!
 //! `chatty-server invite` prints such a link, and a new server uses it to join the cluster.
 
@@ -7,14 +7,17 @@ use std::str::FromStr;
 use chatty_core::types::secret::Secret;
 use chatty_net::{Fingerprint, is_address};
 
-/// How long a link is valid, in milliseconds.
+/// How long a new link is valid, in milliseconds: one hour.
 pub(crate) const VALID_MS: u64 = 3_600_000;
 
 /// Where a cluster is, how to recognize it, and the permission to join it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JoinLink {
+    /// The `host:port` of servers that can be asked to admit the new one.
     pub addresses: Vec<String>,
+    /// The fingerprint of the cluster's certificate authority, by which those servers are verified.
     pub authority: Fingerprint,
+    /// The signed permission to join. It holds the link's expiry, and how many servers it admits.
     pub ticket: Secret,
 }
 
@@ -38,16 +41,23 @@ impl FromStr for JoinLink {
     }
 }
 
+/// Parses the first `chatty://` link in a text. `None` if there is none, or it is not a valid join
+/// link.
 fn find_link(text: &str) -> Option<JoinLink> {
-    let (_, link) = text.split_once("chatty://")?;
-    let link = link.split(|c: char| c.is_whitespace() || "\"'`>".contains(c)).next()?;
+    let (_, after_scheme) = text.split_once("chatty://")?;
+    // The link ends at whitespace, a closing quote or a closing angle bracket.
+    let link = after_scheme.split(|c: char| c.is_whitespace() || "\"'`>".contains(c)).next()?;
     let (addresses, rest) = link.split_once("/#")?;
     let (authority, ticket) = rest.split_once("/server/")?;
 
     let addresses: Vec<String> = addresses.split(',').map(str::to_owned).collect();
     let authority = authority.parse().ok()?;
     let ticket = Secret::new(ticket);
-    if !addresses.iter().all(|address| is_address(address)) || ticket.bytes().is_none() {
+
+    let has_valid_addresses = addresses.iter().all(|address| is_address(address));
+    // Only the ticket's encoding can be checked here. The server checks its signature.
+    let is_ticket_decodable = ticket.bytes().is_some();
+    if !has_valid_addresses || !is_ticket_decodable {
         return None;
     }
     Some(JoinLink { addresses, authority, ticket })

@@ -1,14 +1,18 @@
 //! Watches the peers of a cluster member that runs under `chatty-server serve`.
 //!
-//! It times how long each peer has been without a link, records the new address of a peer that has
-//! moved, and notices when a listed server belongs to a second cluster.
+//! Such servers share a list of addresses and a secret, with which they ask each other for their
+//! state (see [`super::discovery`]). [`PeerWatch`] provides this server's answer. For that, it
+//! times how long each member has been without a link.
+//!
+//! It also asks the listed servers to which there is no link. If one has moved, it records the new
+//! address. If one belongs to a second cluster, it reports that as a problem.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use chatty_core::id::ServerId;
 use chatty_core::node::membership::RosterChange;
-use chatty_core::types::roster::{JoinTicket, client_key};
+use chatty_core::types::roster::{ClusterView, JoinTicket, client_key};
 use chatty_core::types::secret::Secret;
 use chatty_runtime::inbox::InboxSender;
 use chatty_runtime::system::random;
@@ -22,17 +26,20 @@ use crate::monitoring::PeerProblem;
 const LINK_INTERVAL: Duration = Duration::from_millis(500);
 /// How often the listed servers without a link are asked.
 const ASK_INTERVAL: Duration = Duration::from_secs(3);
-/// How long a peer has to use its ticket, in milliseconds.
+/// How long a peer has to join with the ticket that it was given, in milliseconds.
 const TICKET_MS: u64 = 600_000;
 
+/// What a member under `serve` knows about itself and its peers.
 pub(super) struct PeerWatch {
+    /// This server's addresses, the list of its peers, and their secret.
     pub(super) peers: Peers,
-    /// The fingerprint of this cluster's authority.
+    /// The fingerprint of the cluster's certificate authority, which identifies the cluster.
     pub(super) authority: String,
     /// This server's ID.
     pub(super) disk: ServerId,
     pub(super) inbox: InboxSender,
-    /// Since when each missing member has had no link.
+    /// The members that are missing, which means that there is no link to them, and since when. The
+    /// channel is used only as a shared cell.
     pub(super) missing: watch::Sender<BTreeMap<ServerId, Instant>>,
 }
 
@@ -68,7 +75,7 @@ impl PeerWatch {
 
     /// Keeps `missing` up to date, until the server stops.
     pub(super) async fn time_absences(&self) {
-        let unlinked = || {
+        let fetch_missing = || {
             self.inbox.request(|replica, _| {
                 let members =
                     replica.membership().roster().into_iter().flat_map(|roster| &roster.members);
@@ -78,9 +85,10 @@ impl PeerWatch {
                     .collect::<Vec<_>>()
             })
         };
-        while let Some(disks) = unlinked().await {
+        while let Some(disks) = fetch_missing().await {
             self.missing.send_modify(|missing| {
                 missing.retain(|disk, _| disks.contains(disk));
+                // A member that was missing already keeps its time.
                 for disk in disks {
                     missing.entry(disk).or_insert_with(Instant::now);
                 }
@@ -91,42 +99,35 @@ impl PeerWatch {
 
     /// Records this server's addresses in the roster. Then, until the server stops, it asks the
     /// listed servers that have no link, to learn whether they have moved or are in another
-    /// cluster.
+    /// cluster. `problem` passes what the operator must fix to monitoring.
     pub(super) async fn find_peers(&self, problem: watch::Sender<Option<PeerProblem>>) {
         self.set_address(self.disk, self.peers.address.clone()).await;
         if let Some(address) = &self.peers.client_address {
+            // The address for clients is stored under a key that is derived from the disk.
             self.set_address(client_key(self.disk), address.clone()).await;
         }
 
+        // No peer can be asked with a secret that a stolen server may know.
         if self.peers.is_secret_retired {
             problem.send_replace(Some(PeerProblem::RetiredSecret));
             return;
         }
 
+        // The strangers of the previous round, which are not logged again.
         let mut reported = BTreeSet::new();
         while let Ok(stored) = stored_roster(&self.inbox).await {
-            let view = &stored.view;
             let missing = self.missing.borrow().clone();
+            let addresses = self.addresses_to_ask(&stored.view, &missing);
+            let answers = self.peers.ask_each(addresses, &Caller::default()).await;
 
-            // Members at another site are not asked either, because that site may be away for
-            // months, or behind a metered link.
-            let mut skipped = Vec::new();
-            for member in &view.roster.members {
-                let is_linked = !missing.contains_key(&member.disk);
-                if is_linked || view.site_name(member.disk) != view.site_name(self.disk) {
-                    skipped.push(view.address(member).to_owned());
-                }
-            }
-            let unlinked = self.peers.list.iter().filter(|peer| !skipped.contains(peer));
-            let unlinked: Vec<_> = unlinked.map(String::as_str).collect();
-
-            // The addresses of servers that belong to another cluster.
+            // Strangers are the servers that belong to another cluster.
             let mut strangers = BTreeSet::new();
-            for (address, answer) in self.peers.ask_each(unlinked, &Caller::default()).await {
+            for (address, answer) in answers {
                 let Ok(PeerState::Member(peer)) = answer else { continue };
                 if peer.authority != self.authority {
                     strangers.insert(address);
                 } else if missing.contains_key(&peer.disk) {
+                    // A member that answers but has no link may have moved.
                     self.set_address(peer.disk, peer.address).await;
                 }
             }
@@ -144,8 +145,36 @@ impl PeerWatch {
         }
     }
 
-    async fn set_address(&self, disk: ServerId, address: String) {
-        let change = RosterChange::SetAddress(disk, address.clone());
+    /// The listed addresses, except those of linked members and of members at another site. Another
+    /// site may be unreachable for months, or behind a metered link.
+    fn addresses_to_ask(
+        &self,
+        view: &ClusterView,
+        missing: &BTreeMap<ServerId, Instant>,
+    ) -> Vec<&str> {
+        let mut skipped: Vec<&str> = Vec::new();
+        for member in &view.roster.members {
+            let is_linked = !missing.contains_key(&member.disk);
+            let is_at_other_site = view.site_name(member.disk) != view.site_name(self.disk);
+            if is_linked || is_at_other_site {
+                skipped.push(view.address(member));
+            }
+        }
+
+        let mut addresses = Vec::new();
+        for address in &self.peers.list {
+            if !skipped.contains(&address.as_str()) {
+                addresses.push(address.as_str());
+            }
+        }
+        addresses
+    }
+
+    /// Records an address in the roster, and only logs a failure. `key` is a member's disk, or the
+    /// [`client_key`] of that disk.
+    async fn set_address(&self, key: ServerId, address: String) {
+        let change = RosterChange::SetAddress(key, address.clone());
+        // Nobody reads the progress messages, so they go to a sink.
         if let Err(reason) = apply(&self.inbox, change, &mut tokio::io::sink()).await {
             tracing::warn!("cannot record the address {address}: {reason}");
         }

@@ -1,4 +1,8 @@
-//! The settings that a new server takes over from the one that admits it.
+//! The parts of `server.toml` that a new server takes over from the server that admits it.
+//!
+//! The admitting server reads them with [`Settings::of`], and sends them in its reply. The new
+//! server writes its own `server.toml` from them. Most sections are copied as raw TOML. Listening
+//! addresses can't be copied, so the new server derives its own from the ports in here.
 
 use std::error::Error;
 use std::net::SocketAddr;
@@ -12,25 +16,29 @@ use crate::config::{self, Config, GuestPolicy, Https};
 /// The keys of `[web]` that are the same on all servers.
 const SHARED_WEB_KEYS: [&str; 4] = ["https", "acme_directory", "acme_email", "guests"];
 
-/// The cluster-wide parts of `server.toml`.
+/// The parts of `server.toml` from which the file of a new server is written. `limits`, `retention`
+/// and `push` are the whole sections with those names.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Settings {
-    /// Only `guests`.
+    /// The top-level keys that all servers share, which is only `guests`.
     pub top: Table,
-    /// Only `SHARED_WEB_KEYS`.
+    /// The keys of `[web]` that all servers share: `SHARED_WEB_KEYS`.
     pub web: Table,
-    /// The keys of `[web]` for one machine's own proxy or certificate. A joining server doesn't take them over.
+    /// The keys of `[web]` that apply to one machine only, because it has its own proxy or
+    /// certificate. They are left out of what a joining server receives.
     #[serde(default)]
     pub own_web: Table,
     pub limits: Table,
     pub retention: Table,
     pub push: Table,
-    /// The port for HTTPS, if servers get their own certificates.
+    /// The port for HTTPS, if the servers get certificates by themselves (the key `https`).
     pub web_port: Option<u16>,
-    /// Whether browsers use port 443 whatever `web_port` is, because it is forwarded for ACME.
+    /// Whether browsers connect to port 443, which is forwarded to `web_port` if that differs. ACME
+    /// needs port 443.
     #[serde(default)]
     pub is_forwarded: bool,
-    /// The contents of the file `acme_authority`.
+    /// The root certificate of the ACME directory: the contents of the file that the key
+    /// `acme_authority` names.
     pub acme_authority: Option<String>,
     /// The admitting server's IRC gateway, if it has a TCP listener.
     pub irc: Option<IrcSettings>,
@@ -39,11 +47,12 @@ pub struct Settings {
 /// What a new server's `[irc]` section is derived from.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct IrcSettings {
-    /// The first listener.
+    /// The admitting server's first IRC listener.
     listen: SocketAddr,
-    /// The UDP port of the same server.
+    /// The admitting server's UDP port.
     udp_port: u16,
     allows_guests: bool,
+    /// The network name that IRC clients see.
     network: String,
 }
 
@@ -58,18 +67,24 @@ impl IrcSettings {
         })
     }
 
-    /// The section for a server with this UDP address, unless it would lack a certificate. Servers on
-    /// loopback share a machine, so there the IRC port keeps its distance from the UDP port.
+    /// Builds the `[irc]` section for a new server that listens for UDP on `udp`. `has_https` says
+    /// whether that server gets a certificate by itself. Returns `None` if its IRC listener would
+    /// be reachable from other machines without a certificate.
     pub fn section(self, udp: SocketAddr, has_https: bool) -> Option<Table> {
-        let listen = match (udp.ip().is_loopback(), self.listen.ip().is_loopback()) {
-            (true, _) => {
-                let port = udp.port().wrapping_add(self.listen.port().wrapping_sub(self.udp_port));
-                SocketAddr::new(udp.ip(), port)
-            }
-            (false, true) => self.listen,
-            (false, false) if has_https => SocketAddr::new(udp.ip(), self.listen.port()),
-            (false, false) => return None,
+        let listen = if udp.ip().is_loopback() {
+            // Servers on loopback share a machine, so each needs an IRC port of its own. It is as
+            // far from the UDP port as on the admitting server. That offset may be negative.
+            let offset = self.listen.port().wrapping_sub(self.udp_port);
+            SocketAddr::new(udp.ip(), udp.port().wrapping_add(offset))
+        } else if self.listen.ip().is_loopback() {
+            // The admitting server offers IRC only to its own machine, and the new one does too.
+            self.listen
+        } else if has_https {
+            SocketAddr::new(udp.ip(), self.listen.port())
+        } else {
+            return None;
         };
+
         let guests = if self.allows_guests { "yes" } else { "no" };
         let keys =
             [("listen", listen.to_string()), ("guests", guests.into()), ("network", self.network)];
@@ -78,7 +93,8 @@ impl IrcSettings {
 }
 
 impl Settings {
-    /// Takes over how the web app is reached, but not who may join in it.
+    /// Replaces the settings for how the web app is reached, such as its port, proxy and
+    /// certificate, with those of `other`. Only `guests` in `[web]` stays as it is.
     pub fn replace_hosting(&mut self, other: Self) {
         self.web.retain(|key, _| key == "guests");
         self.web.extend(other.web.into_iter().filter(|(key, _)| key != "guests"));
@@ -88,40 +104,47 @@ impl Settings {
         self.is_forwarded = other.is_forwarded;
     }
 
-    /// The trusted proxies, as the file names them.
+    /// The entries of `trusted_proxies`, as they are written in the file.
     pub fn proxies(&self) -> Vec<String> {
         let value = self.own_web.get("trusted_proxies");
-        let list = value.and_then(toml::Value::as_array).into_iter().flatten();
-        list.chain(value).filter_map(|item| Some(item.as_str()?.to_owned())).collect()
+        // The value is a list of strings or a single string. In the first case, the value itself is
+        // not a string and is filtered out. In the second, there are no list items.
+        let list_items = value.and_then(toml::Value::as_array).into_iter().flatten();
+        list_items.chain(value).filter_map(|item| item.as_str().map(str::to_owned)).collect()
     }
 
-    /// Reads them from a server's configuration file.
+    /// Reads the settings from a server's configuration file.
     pub fn of(config: &Config) -> Result<Self, Box<dyn Error + Send + Sync>> {
         let text = files::read(&config.file)?;
         let mut top: Table = config::from_toml(&config.file, &text)?;
-        let mut section = |name| top.remove(name).and_then(|value| value.try_into::<Table>().ok());
-        let [mut web, limits, retention, push] =
-            ["web", "limits", "retention", "push"].map(|name| section(name).unwrap_or_default());
-        let authority = web.get("acme_authority").and_then(toml::Value::as_str);
-        let authority =
-            authority.map(|file| files::read(&config.file.with_file_name("").join(file)));
-        let web_port = config.web.listen.first().map(SocketAddr::port);
+        let mut take_section = |name: &str| {
+            let section = top.remove(name).and_then(|value| value.try_into::<Table>().ok());
+            section.unwrap_or_default()
+        };
+        let mut web = take_section("web");
+        let limits = take_section("limits");
+        let retention = take_section("retention");
+        let push = take_section("push");
         top.retain(|key, _| key == "guests");
 
-        let mut own_web = web.clone();
-        own_web.retain(|key, _| key != "guests" && config.web.https.is_none());
+        // The file's name is relative to the folder of `server.toml`.
+        let folder = config.file.with_file_name("");
+        let acme_authority = match web.get("acme_authority").and_then(toml::Value::as_str) {
+            Some(file) => Some(files::read(&folder.join(file))?),
+            None => None,
+        };
+
+        // A server that gets its certificate by itself has no machine-specific keys.
+        let mut own_web = if config.web.https.is_none() { web.clone() } else { Table::new() };
+        own_web.retain(|key, _| key != "guests");
         web.retain(|key, _| SHARED_WEB_KEYS.contains(&key));
 
+        let first_web_port = config.web.listen.first().map(SocketAddr::port);
+        let uses_acme = matches!(config.web.https, Some(Https::Acme(_)));
         Ok(Self {
-            web_port: web_port.filter(|_| web.contains_key("https")),
-            is_forwarded: matches!(config.web.https, Some(Https::Acme(_)))
-                && config
-                    .web
-                    .address
-                    .as_deref()
-                    .and_then(|address| address.rsplit_once(':'))
-                    .is_some_and(|(_, port)| port.parse::<u16>().is_err()),
-            acme_authority: authority.transpose()?,
+            web_port: if web.contains_key("https") { first_web_port } else { None },
+            is_forwarded: uses_acme && config.web.address.as_deref().is_some_and(has_default_port),
+            acme_authority,
             irc: IrcSettings::of(config),
             own_web,
             top,
@@ -133,14 +156,21 @@ impl Settings {
     }
 }
 
+/// Whether an origin names no port, as in `https://chat.example.org`.
+fn has_default_port(origin: &str) -> bool {
+    // Without a port, the last colon is that of the scheme, or is inside an IPv6 address.
+    origin.rsplit_once(':').is_some_and(|(_, after_colon)| after_colon.parse::<u16>().is_err())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn new_server_serves_irc_where_it_can() {
-        let listen = |first: &str, udp: &str, has_https| {
-            let listen = first.parse().unwrap();
+        // The new server's IRC listener, given that of the admitting server.
+        let listen = |admitting: &str, udp: &str, has_https| {
+            let listen = admitting.parse().unwrap();
             let network = "chatty".into();
             let irc = IrcSettings { listen, udp_port: 7400, allows_guests: false, network };
             let section = irc.section(udp.parse().unwrap(), has_https)?;
