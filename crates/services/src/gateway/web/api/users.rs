@@ -1,4 +1,12 @@
-//! Profiles and the directory.
+//! The HTTP API's handlers for users: searching the directory, reading a user's profile or photo,
+//! and changing the caller's own.
+//!
+//! A handler's arguments are the authenticated call, the query and the body, which is `()` if there
+//! is none. A handler that changes something returns a [`Level`], which says whether the change is
+//! replicated or only stored.
+//!
+//! The doc comments of the JSON types appear in the OpenAPI description. In those types,
+//! `Text<MIN, MAX>` is a string of limited length, and `Number<MIN, MAX>` is a number in a range.
 
 use chatty_core::chat::features::profiles::{
     GetImageTicket, GetProfiles, IMAGE_BYTES_MAX, ImageTicket, NAME_CHARS_MAX, PROFILES_MAX,
@@ -46,8 +54,11 @@ struct Status {
 
 impl From<UserProfile> for User {
     fn from(profile: UserProfile) -> Self {
-        let status =
-            |UserStatus { emoji, text, expires_ms, .. }| Status { emoji, text, expires_ms };
+        let status = profile.status.map(|UserStatus { emoji, text, expires_ms, .. }| Status {
+            emoji,
+            text,
+            expires_ms,
+        });
         Self {
             account: profile.account.to_string(),
             nick: profile.nick,
@@ -55,7 +66,7 @@ impl From<UserProfile> for User {
             ambiguous: profile.is_name_ambiguous,
             title: profile.title,
             time_zone: profile.time_zone,
-            status: profile.status.map(status),
+            status,
             photo: profile.photo.map(|id| id.to_string()),
             online: profile.is_online,
             external: profile.is_external,
@@ -82,40 +93,48 @@ pub(super) struct Users {
     next: Option<String>,
 }
 
+/// Handles `GET /users`: returns one page of the users who match the query.
 pub(super) async fn list(
     mut call: Call,
     query: UsersQuery,
     (): (),
 ) -> Result<Json<Users>, ApiError> {
-    let words = query.q.map(|words| words.0).unwrap_or_default();
-    let after = query.after.map(|cursor| cursor.0);
+    let words = query.q.map(|Text(words)| words).unwrap_or_default();
+    let after = query.after.map(|UserPosition(position)| position);
     let page = call.query(SearchPeople::new(words, after, limit(query.limit))).await?;
     let next = page.next.map(|next| UserPosition(next).to_string());
     Ok(Json(Users { users: page.profiles.into_iter().map(User::from).collect(), next }))
 }
 
-/// The profile of the user in the path.
-async fn profile(call: &mut Call) -> Result<UserProfile, ApiError> {
+/// Looks up the profile of the user that `{user}` in the request's path names.
+async fn profile_in_path(call: &mut Call) -> Result<UserProfile, ApiError> {
+    // Find the account through the direct conversation with the user, whose name starts with `@`.
     let name = format!("@{}", call.path_value("user").trim_start_matches('@'));
     let Target::Account(account) = call.find_conversation(&name).await?.target else {
         return Err(ApiError::unexpected());
     };
-    let mut list = call.query(GetProfiles::new(vec![account], Vec::new())).await?;
+
+    let nicks = Vec::new();
+    let mut list = call.query(GetProfiles::new(vec![account], nicks)).await?;
     list.profiles
         .pop()
         .ok_or_else(|| ApiError::because(ErrorReason::NoSuchPerson, "there is no such user"))
 }
 
+/// Handles `GET /users/{user}`.
 pub(super) async fn get(mut call: Call, _: NoQuery, (): ()) -> Result<Json<User>, ApiError> {
-    Ok(Json(profile(&mut call).await?.into()))
+    Ok(Json(profile_in_path(&mut call).await?.into()))
 }
 
+/// Handles `GET /users/{user}/photo`.
 pub(super) async fn photo(mut call: Call, _: NoQuery, (): ()) -> Result<Download, ApiError> {
-    let photo = profile(&mut call).await?.photo;
-    let photo =
-        photo.ok_or_else(|| ApiError::not_found("no-such-file", "that user has no photo"))?;
+    let photo_id = profile_in_path(&mut call).await?.photo;
+    let photo_id =
+        photo_id.ok_or_else(|| ApiError::not_found("no-such-file", "that user has no photo"))?;
+
+    // Download the photo as a browser would, with a ticket that grants access to images.
     let ImageTicket { ticket, .. } = call.query(GetImageTicket).await?;
-    Ok(Download(call.gateway.download_image(&ticket, photo, &call.head.headers).await?))
+    Ok(Download(call.gateway.download_image(&ticket, photo_id, &call.head.headers).await?))
 }
 
 /// A missing key keeps its field, and an empty value clears it.
@@ -140,29 +159,33 @@ struct NewStatus {
     expires_ms: Option<u64>,
 }
 
+/// Handles `PATCH /me/profile`.
 pub(super) async fn update(
     mut call: Call,
     _: NoQuery,
     Json(change): Json<ProfileChange>,
 ) -> Result<Level, ApiError> {
     let mut update = UpdateProfile::default();
-    update.name = change.name.map(|name| name.0);
-    update.title = change.title.map(|title| title.0);
+    update.name = change.name.map(|Text(name)| name);
+    update.title = change.title.map(|Text(title)| title);
     update.time_zone = change.time_zone;
     update.status = change.status.map(|NewStatus { emoji, text, expires_ms }| {
-        UserStatus::new(emoji, text.map(|text| text.0).unwrap_or_default(), expires_ms)
+        UserStatus::new(emoji, text.map(|Text(text)| text).unwrap_or_default(), expires_ms)
     });
     call.change(update).await
 }
 
+/// Handles `PUT /me/photo`, whose body is the image.
 pub(super) async fn set_photo(
     mut call: Call,
     _: NoQuery,
     body: RequestBody,
 ) -> Result<Level, ApiError> {
-    call.change(SetPhoto::new(Some(body.read_all(IMAGE_BYTES_MAX).await?))).await
+    let image = body.read_all(IMAGE_BYTES_MAX).await?;
+    call.change(SetPhoto::new(Some(image))).await
 }
 
+/// Handles `DELETE /me/photo`.
 pub(super) async fn remove_photo(mut call: Call, _: NoQuery, (): ()) -> Result<Level, ApiError> {
     call.change(SetPhoto::new(None)).await
 }

@@ -1,7 +1,11 @@
-//! Streams, which are messages that an app writes piece by piece, and the status that an app shows meanwhile.
+//! Slack's methods for streams, and for the status that an app shows while it works.
 //!
-//! Each piece is an edit that doesn't mark the message as edited. A message counts as complete once it has a layout or
-//! buttons.
+//! A stream is a message that an app writes piece by piece, such as the answer of a language model.
+//! `chat.startStream` posts the message, `chat.appendStream` adds a piece, and `chat.stopStream`
+//! adds the last piece. Each piece is an edit that doesn't mark the message as edited.
+//!
+//! Servers keep no list of open streams. A stream counts as complete once its message has buttons
+//! or a layout, which is chatty's form of Slack's blocks.
 
 use chatty_core::chat::features::apps::{LABEL_BYTES_MAX, SetAppStatus};
 use serde_json::{Value, json};
@@ -12,12 +16,16 @@ use super::content::Content;
 use super::ids::find_channel;
 use super::{Arguments, Outcome, SlackError, objects};
 
-/// The text of a stream that has none yet.
-const WAITING: &str = "…";
+/// What a stream's message shows until the app has sent some text.
+const PLACEHOLDER: &str = "…";
 
-/// Returns `text` followed by the Markdown that a call adds. A task only gets a line once it has ended, because lines are
-/// never changed.
-fn extended(mut text: String, arguments: &Arguments) -> String {
+/// Returns `text` followed by the Markdown that a call adds, or [`PLACEHOLDER`] if all of that is
+/// blank.
+///
+/// The call can have `markdown_text` and a list of `chunks`. A chunk is more Markdown, the title of
+/// the app's plan, or the status of one of the app's tasks. A task only gets a line once it has
+/// ended, because text that is already in the stream is never changed.
+fn extend_text(mut text: String, arguments: &Arguments) -> String {
     text += arguments.0["markdown_text"].as_str().unwrap_or_default();
     for chunk in arguments.0["chunks"].as_array().into_iter().flatten() {
         let field = |key: &str| chunk[key].as_str().unwrap_or_default();
@@ -32,6 +40,7 @@ fn extended(mut text: String, arguments: &Arguments) -> String {
             _ => continue,
         };
 
+        // The title of a plan or a task stands on a line of its own.
         if !text.is_empty() && !text.ends_with('\n') {
             text.push('\n');
         }
@@ -39,27 +48,32 @@ fn extended(mut text: String, arguments: &Arguments) -> String {
         text.push('\n');
     }
 
-    if text.trim().is_empty() { WAITING.into() } else { text }
+    if text.trim().is_empty() { PLACEHOLDER.into() } else { text }
 }
 
+/// Handles `chat.startStream`: posts the stream's message.
 pub(super) async fn start(call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
-    let text = extended(String::new(), arguments);
+    let text = extend_text(String::new(), arguments);
     let content = Content::of(call, &json!({ "markdown_text": text })).await?;
     chat::post(call, conversation, &content, arguments).await
 }
 
-/// Adds a piece to a stream. The last piece ends the stream, and can have blocks.
+/// Handles `chat.appendStream`, or `chat.stopStream` if `is_last` is true: adds a piece to a
+/// stream. The last piece completes the stream, and can have blocks.
 pub(super) async fn append(call: &mut Call, arguments: &Arguments, is_last: bool) -> Outcome {
+    // The subject is the stream's message. The error code applies if someone else wrote it.
     let subject = Subject::own(call, arguments, "message_not_owned_by_app").await?;
     let details = subject.entry.event.details();
-    if details.extensions.layout().is_some() || !details.buttons.is_empty() {
+    let is_complete = details.extensions.layout().is_some() || !details.buttons.is_empty();
+    if is_complete {
         return Err(SlackError::new("message_not_in_streaming_state", "that message is complete"));
     }
 
-    let before = subject.entry.event.text().filter(|text| *text != WAITING).unwrap_or_default();
-    let text = extended(before.to_owned(), arguments);
-    let content = Content::of(call, &payload(&text, arguments)).await?;
+    let text_so_far =
+        subject.entry.event.text().filter(|text| *text != PLACEHOLDER).unwrap_or_default();
+    let text = extend_text(text_so_far.to_owned(), arguments);
+    let content = Content::of(call, &whole_message(&text, arguments)).await?;
 
     let mut edit = content.edit_of(subject.message);
     edit.extensions.set_streamed();
@@ -70,17 +84,20 @@ pub(super) async fn append(call: &mut Call, arguments: &Arguments, is_last: bool
     subject.edit(call, edit).await?;
 
     if is_last {
-        // A new message would end the app's status, but an edit doesn't.
+        // A new message would end the app's status, but an edit doesn't. So clear the status.
         _ = call.feature(SetAppStatus::new(subject.message.room, String::new())).await;
     }
 
     let mut response = subject.response();
     response["message"] = objects::written(call, subject.message.mid, &content, arguments);
+
+    // `warn` tells the app if its blocks could only be stored as text.
     Ok(content.warn(response))
 }
 
-/// The whole message as an app would post it: the text so far, followed by any blocks in the call.
-fn payload(text: &str, arguments: &Arguments) -> Value {
+/// Builds the JSON with which an app would post the whole message at once: `text`, followed by any
+/// blocks in the call.
+fn whole_message(text: &str, arguments: &Arguments) -> Value {
     match arguments.0["blocks"].as_array() {
         Some(added) if !added.is_empty() => {
             let mut blocks = vec![json!({ "type": "markdown", "text": text })];
@@ -91,7 +108,7 @@ fn payload(text: &str, arguments: &Arguments) -> Value {
     }
 }
 
-/// Shows what the app is doing, like a typing indicator.
+/// Handles `assistant.threads.setStatus`: shows what the app is doing, like a typing indicator.
 pub(super) async fn set_status(call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel_id")?).await?;
     let mut status = chatty_archive::slack::plain_label(&arguments.0["status"]);
@@ -107,11 +124,15 @@ mod tests {
     #[test]
     fn pieces_are_joined_as_they_are_and_finished_tasks_get_a_line() {
         let task = |status| json!({ "type": "task_update", "title": "Search", "status": status });
-        let chunks = json!([{ "type": "markdown_text", "text": "rld**" }, task("in_progress"), task("complete")]);
+        let chunks = json!([
+            { "type": "markdown_text", "text": "rld**" },
+            task("in_progress"),
+            task("complete"),
+        ]);
         assert_eq!(
-            extended("**wo".into(), &Arguments(json!({ "chunks": chunks }))),
+            extend_text("**wo".into(), &Arguments(json!({ "chunks": chunks }))),
             "**world**\n✓ Search\n"
         );
-        assert_eq!(extended(String::new(), &Arguments(json!({}))), WAITING);
+        assert_eq!(extend_text(String::new(), &Arguments(json!({}))), PLACEHOLDER);
     }
 }

@@ -1,8 +1,15 @@
-//! Slack's uploads, which take three requests: [`begin`] returns a URL, [`receive`] takes the bytes at that URL, and
-//! [`complete`] posts the file in a conversation.
+//! Slack's methods for uploading files, and `files.info`.
 //!
-//! Only the last request names the conversation, and it may reach another server than the bytes did. Until then the file
-//! waits in a message from the app to itself, so it is replicated and counts towards the app's limit.
+//! An upload takes three requests: [`begin`] returns a URL, [`receive`] takes the bytes at that
+//! URL, and [`complete`] posts the file in a conversation.
+//!
+//! Only the last request names the conversation, and it may reach another server than the bytes
+//! did. Until then the file waits in a message from the app to itself. There it is replicated like
+//! any other file, and counts towards the app's storage limit. An upload whose last request never
+//! comes is *abandoned*, and a later [`begin`] deletes it.
+//!
+//! While a file waits, its ID is `F` followed by the ID of that message. Once it is posted, the
+//! file has another ID, which also names its conversation.
 
 use chatty_core::chat::features::timeline::annotations::DeleteMessage;
 use chatty_core::chat::features::timeline::files::CheckUpload;
@@ -16,22 +23,24 @@ use chatty_runtime::files::{Spool, Transfer};
 use hyper::http::request::Parts;
 use serde_json::{Value, json};
 
-use super::super::call::{Call, inspect};
+use super::super::call::{Call, Conversation, inspect};
 use super::super::files;
-use super::super::input::RequestBody;
+use super::super::input::{Json, RequestBody};
 use super::super::messages::Destination;
 use super::super::parameters::{Account, MessageId};
 use super::content::Content;
 use super::objects::Reader;
 use super::{ApiError, Arguments, Client, Link, Outcome, Purpose, SlackError, chat, ids};
 
-/// How long an upload waits for its last step.
-const ABANDONED_MS: u64 = 3_600_000;
+/// How long an upload waits for its last request before it counts as abandoned.
+const ABANDONED_AFTER_MS: u64 = 3_600_000;
 /// The most abandoned uploads that one call deletes.
 const ABANDONED_PER_CALL_MAX: u32 = 10;
+/// The maximum length of a file's name.
 const NAME_BYTES_MAX: usize = 255;
 
-/// Returns the ID of a new file, and the URL to which the app sends its bytes.
+/// Handles `files.getUploadURLExternal`: returns the ID of a new file, and the URL to which the app
+/// sends the file's bytes.
 pub(super) async fn begin(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
     let name = arguments.required("filename")?;
     if name.len() > NAME_BYTES_MAX {
@@ -45,18 +54,26 @@ pub(super) async fn begin(client: &Client, call: &mut Call, arguments: &Argument
     delete_abandoned(call).await?;
     call.feature(CheckUpload::new(length)).await?;
 
+    // The URL carries the ID and the name to `receive`, so nothing needs to be stored yet.
     let id = call.new_mid()?;
     let url = Link::make(client, Purpose::Upload(id, name)).await?;
     Ok(json!({ "upload_url": url, "file_id": ids::encode('F', id.bits()) }))
 }
 
-/// Deletes some of the uploads that the app never completed, because they count towards its limit.
-async fn delete_abandoned(call: &mut Call) -> Result<(), SlackError> {
-    let key = Key { hlc: Hlc::at_ms(call.now_ms().saturating_sub(ABANDONED_MS)), ..Key::MIN };
-    let with_itself = ids::direct(call, call.account());
-    let selection = Selection::Before { key, limit: ABANDONED_PER_CALL_MAX };
+/// Returns the app's direct conversation with itself, in which its uploads wait.
+fn uploads_conversation(call: &Call) -> Conversation {
+    ids::direct(call, call.account())
+}
 
-    for entry in call.select(&with_itself, selection).await?.lines {
+/// Deletes some of the app's abandoned uploads, because they count towards its storage limit.
+async fn delete_abandoned(call: &mut Call) -> Result<(), SlackError> {
+    // In the timeline, the messages from before `cutoff_ms` precede the lowest key of that time.
+    let cutoff_ms = call.now_ms().saturating_sub(ABANDONED_AFTER_MS);
+    let cutoff = Key { hlc: Hlc::at_ms(cutoff_ms), ..Key::MIN };
+    let selection = Selection::Before { key: cutoff, limit: ABANDONED_PER_CALL_MAX };
+    let uploads = uploads_conversation(call);
+
+    for entry in call.select(&uploads, selection).await?.lines {
         if let Some(message) = entry.identity() {
             call.feature(DeleteMessage::new(message)).await?;
         }
@@ -64,7 +81,8 @@ async fn delete_abandoned(call: &mut Call) -> Result<(), SlackError> {
     Ok(())
 }
 
-/// Stores the request's body in a message from the app to itself. The file's ID becomes the message's.
+/// Handles a request to an upload URL: stores the body in a message from the app to itself. `id`
+/// and `name` are those of the file, from the URL. The message gets `id` as its own ID.
 pub(super) async fn receive(
     client: &Client,
     head: Parts,
@@ -73,18 +91,22 @@ pub(super) async fn receive(
     name: String,
 ) -> Outcome {
     let mut call = client.open().await?;
+    // The new call's head has only the app's token, but reading the file needs the real headers.
     call.head = head;
+
     let to = Destination {
-        conversation: ids::direct(&call, call.account()),
+        conversation: uploads_conversation(&call),
         reply: None,
         key: None,
         id: Some(id),
     };
-    files::receive(call, body, to, Some(name), "", Extras::default()).await?;
+    let caption = "";
+    files::receive(call, body, to, Some(name), caption, Extras::default()).await?;
     Ok(json!({}))
 }
 
-/// Posts each of the uploaded `files` as a message of its own.
+/// Handles `files.completeUploadExternal`: posts each of the uploaded `files` as a message of its
+/// own.
 pub(super) async fn complete(call: &mut Call, arguments: &Arguments) -> Outcome {
     let channel = arguments.text("channel_id").or_else(|| arguments.text("channels"));
     let channel = channel.ok_or_else(|| SlackError::invalid("a file needs a `channel_id`"))?;
@@ -97,27 +119,29 @@ pub(super) async fn complete(call: &mut Call, arguments: &Arguments) -> Outcome 
     for file in arguments.0["files"].as_array().into_iter().flatten() {
         let upload = find_upload(call, file).await?;
         posted.push(post_upload(call, upload, &channel, &caption, arguments).await?);
-        // Only the first file gets the comment.
+        // Only the first file gets the caption.
         caption.clear();
     }
     Ok(json!({ "files": posted }))
 }
 
-/// Finds the message in which an item of the argument `files` is waiting.
+/// Finds the message in which an uploaded file is waiting. `file` is an element of the argument
+/// `files`.
 async fn find_upload(call: &mut Call, file: &Value) -> Result<Identity, SlackError> {
     let missing = || SlackError::new("file_not_found", "upload the file's bytes first");
     let bits = file["id"].as_str().and_then(|id| ids::decode('F', id)).ok_or_else(missing)?;
 
     let app = call.account();
-    let with_itself = ids::direct(call, app);
-    match call.find_message(&with_itself, MessageId(Mid::new(bits)), Some(Account(app))).await {
+    let uploads = uploads_conversation(call);
+    match call.find_message(&uploads, MessageId(Mid::new(bits)), Some(Account(app))).await {
         Ok((message, _)) => Ok(message),
         Err(error) if error.code == "no-such-message" => Err(missing()),
         Err(error) => Err(error.into()),
     }
 }
 
-/// Posts a copy of an upload's file in a channel, and deletes the upload. Returns the file's item for the response.
+/// Posts a copy of a waiting file in a channel, and deletes `upload`, the message in which the file
+/// waited. Returns the JSON object that describes the file in the response.
 async fn post_upload(
     call: &mut Call,
     upload: Identity,
@@ -129,6 +153,7 @@ async fn post_upload(
     let (to, mut extras) = chat::destination(call, conversation, arguments).await?;
     let room = to.conversation.id;
 
+    // Read the waiting file as a client would, with a ticket that grants access to it.
     let ticket = files::ticket(call, upload).await?;
     let source =
         call.gateway.0.transfers.files().transfer(&ticket).await.map_err(ApiError::from)?;
@@ -138,46 +163,53 @@ async fn post_upload(
     let text = attachment.text_with(caption);
     let name = attachment.name.clone();
     extras.file = Some(Box::new(attachment));
-    let receipt = files::post(call, to, &spool, &text, &extras).await?;
-    let mid = receipt.0.mid.parse().map_err(|_| ApiError::unexpected())?;
+    let Json(receipt) = files::post(call, to, &spool, &text, &extras).await?;
+    let mid = receipt.mid.parse().map_err(|_| ApiError::unexpected())?;
 
     // If this fails, the upload is deleted later as abandoned.
     _ = call.feature(DeleteMessage::new(upload)).await;
     Ok(json!({ "id": ids::file_id(room, mid), "title": name, "name": name }))
 }
 
-/// Copies a stored file into a spool, which is the temporary file that a new message's file is posted from.
+/// Copies a stored file into a spool, which is the temporary file that a new message's file is
+/// posted from.
 async fn copy_to_spool(call: &Call, source: &Transfer) -> Result<Spool, ApiError> {
     let attachment = source.attachment();
     let mut spool = call.gateway.0.transfers.files().spool(attachment.size).await?;
 
-    let last = attachment.pieces().saturating_sub(1);
-    for piece in 0..last {
-        spool.append(source.read(Part::Piece(piece)).await?.into()).await?;
+    // The last piece is passed to `finish` instead of `append`.
+    let last_index = attachment.pieces().saturating_sub(1);
+    for index in 0..last_index {
+        spool.append(source.read(Part::Piece(index)).await?.into()).await?;
         call.deadline.extend();
     }
 
-    let last_piece =
-        if attachment.size == 0 { Vec::new() } else { source.read(Part::Piece(last)).await? };
+    let last_piece = if attachment.size == 0 {
+        Vec::new()
+    } else {
+        source.read(Part::Piece(last_index)).await?
+    };
     spool.finish(last_piece.into()).await?;
     Ok(spool)
 }
 
-/// Describes a file that has been posted.
+/// Handles `files.info`: describes a file that has been posted.
 pub(super) async fn info(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
     let missing = || SlackError::new("file_not_found", "use the ID of a file that was posted");
     let id = arguments.required("file")?;
-    // See `ids::file_id`, whose two parts are of the same length.
-    let (file, channel) = id.split_at_checked(id.len() / 2).ok_or_else(missing)?;
-    let mid = ids::decode('F', file).map(Mid::new).ok_or_else(missing)?;
-    let room = ids::decode('C', channel).map(RoomId::new).ok_or_else(missing)?;
 
+    // The first half of a posted file's ID names its message, and the second half its conversation.
+    let (message_half, channel_half) = id.split_at_checked(id.len() / 2).ok_or_else(missing)?;
+    let mid = ids::decode('F', message_half).map(Mid::new).ok_or_else(missing)?;
+    let room = ids::decode('C', channel_half).map(RoomId::new).ok_or_else(missing)?;
+
+    // If `room` is a direct conversation of the app, the correspondent is the other user in it.
     let app = call.account();
     let correspondent =
         inspect(&call.gateway, move |replica| replica.correspondent(app, room)).await?;
     let conversation = match correspondent {
         Some(user) => ids::direct(call, user),
-        None => ids::find_channel(call, channel)
+        None => ids::find_channel(call, channel_half)
             .await
             .map_err(|error| error.renamed("channel_not_found", "file_not_found"))?,
     };
@@ -185,6 +217,8 @@ pub(super) async fn info(client: &Client, call: &mut Call, arguments: &Arguments
     let (_, entry) = ids::find_message(call, &conversation, &ids::ts(mid))
         .await
         .map_err(|error| error.renamed("message_not_found", "file_not_found"))?;
+
+    // Convert the whole message to Slack's JSON, and take the file's description from that.
     let message = Reader::new(client, call, room).await?.message(&entry.event).unwrap_or_default();
     Ok(json!({ "file": message["files"].get(0).ok_or_else(missing)? }))
 }

@@ -1,4 +1,11 @@
-//! The methods about the chat, its users and its user groups.
+//! Slack's methods that describe the chat, its users and its user groups. None of them changes
+//! anything.
+//!
+//! Slack calls the whole chat a *team*. A *bot* is an app or a webhook. In Slack, an app has three
+//! IDs: as a user, as a bot and as an app. Here all three encode the same account, after the letter
+//! `U`, `B` or `A`.
+//!
+//! Slack's objects have many fields for which chatty has no data. Those get empty or fixed values.
 
 use chatty_archive::slack::reaction_name;
 use chatty_core::chat::features::members::user_groups::{ListUserGroups, UserGroup};
@@ -14,51 +21,70 @@ use super::super::parameters::UserPosition;
 use super::ids::{self, encode, team_id, user_id};
 use super::{Arguments, Client, Outcome, SlackError};
 
-/// The response to `auth.test`, which tells an app who it is.
+/// Handles `auth.test`: tells an app who it is.
 pub(super) fn identity(client: &Client, call: &Call) -> Value {
     let app = call.account();
     json!({
-        "url": format!("{}/", client.origin), "team": "chatty", "team_id": team_id(call), "user": call.welcome.nick,
-        "user_id": user_id(app), "bot_id": encode('B', app.bits()), "app_id": encode('A', app.bits()), "is_enterprise_install": false,
+        "url": format!("{}/", client.origin),
+        "team": "chatty",
+        "team_id": team_id(call),
+        "user": call.welcome.nick,
+        "user_id": user_id(app),
+        "bot_id": encode('B', app.bits()),
+        "app_id": encode('A', app.bits()),
+        "is_enterprise_install": false,
     })
 }
 
-/// Describes the chat, which Slack calls a team.
+/// Handles `team.info`: describes the chat.
 pub(super) async fn team(client: &Client, call: &Call) -> Outcome {
     let name = inspect(&call.gateway, |replica| replica.chat_name())
         .await?
         .unwrap_or_else(|| "chatty".into());
     let url = format!("{}/", client.origin);
-    Ok(
-        json!({ "team": { "id": team_id(call), "name": name, "domain": "chatty", "email_domain": "", "url": url, "icon": {} } }),
-    )
+    Ok(json!({
+        "team": {
+            "id": team_id(call),
+            "name": name,
+            "domain": "chatty",
+            "email_domain": "",
+            "url": url,
+            "icon": {},
+        },
+    }))
 }
 
-/// Slack's user. A field for which chatty has nothing keeps its default.
+/// Slack's object for a user. A field for which chatty has no data keeps its default.
 #[derive(Default, Serialize)]
 struct User {
     id: String,
     team_id: String,
+    /// The nickname.
     name: String,
+    /// The full name, or the nickname if the user has not set a full name.
     real_name: String,
     deleted: bool,
     color: &'static str,
     tz: String,
     tz_label: String,
+    /// The time zone's current offset from UTC, in seconds.
     tz_offset: i32,
     profile: Profile,
     is_admin: bool,
     is_owner: bool,
     is_primary_owner: bool,
+    /// Whether the user is an external member, who sees only the rooms that they were added to.
     is_restricted: bool,
     is_ultra_restricted: bool,
     is_bot: bool,
     is_app_user: bool,
     is_email_confirmed: bool,
+    /// When the profile was last changed, in Unix seconds.
     updated: u64,
     locale: &'static str,
 }
 
+/// Slack's object for the profile within a [`User`].
 #[derive(Default, Serialize)]
 struct Profile {
     title: String,
@@ -72,6 +98,7 @@ struct Profile {
     last_name: String,
     status_text: String,
     status_emoji: String,
+    /// When the status expires, in Unix seconds, or 0 if it doesn't expire.
     status_expiration: u64,
     avatar_hash: String,
     image_24: String,
@@ -88,6 +115,7 @@ struct Profile {
 }
 
 impl User {
+    /// Converts one of chatty's profiles.
     fn new(call: &Call, user: UserProfile) -> Self {
         let account = user.account;
         let real_name = if user.name.is_empty() { user.nick.clone() } else { user.name };
@@ -130,7 +158,8 @@ impl User {
             profile,
             is_restricted: user.is_external,
             is_bot: account.is_bot(),
-            // chatty doesn't record when a profile was changed, and no cache should keep one for ever.
+            // chatty doesn't record when a profile was changed. Reporting the current time keeps
+            // apps from caching the profile for ever.
             updated: call.now_ms() / 1000,
             locale: "en-US",
             ..Self::default()
@@ -138,7 +167,7 @@ impl User {
     }
 }
 
-/// An account's profile. That of a webhook has only its name.
+/// Looks up an account's profile. For a webhook, this makes up a profile with only its name.
 pub(super) async fn find(call: &mut Call, account: AccountId) -> Result<UserProfile, SlackError> {
     let missing = || SlackError::new("user_not_found", "there is no such user");
     if account.is_webhook() {
@@ -150,38 +179,45 @@ pub(super) async fn find(call: &mut Call, account: AccountId) -> Result<UserProf
         return Ok(profile);
     }
 
-    let mut list = call.query(GetProfiles::new(vec![account], Vec::new())).await?;
+    let nicks = Vec::new();
+    let mut list = call.query(GetProfiles::new(vec![account], nicks)).await?;
     list.profiles.pop().ok_or_else(missing)
 }
 
-/// The user whose ID is in the argument `name`, or the app itself if there is no such argument.
+/// Looks up the profile of the user whose ID is in the named argument. If the call lacks that
+/// argument, returns the calling app's own profile.
 async fn user_or_app(
     call: &mut Call,
     arguments: &Arguments,
-    name: &str,
+    argument_name: &str,
 ) -> Result<UserProfile, SlackError> {
-    let account = match arguments.text(name) {
+    let account = match arguments.text(argument_name) {
         Some(id) => ids::account(&id)?,
         None => call.account(),
     };
     find(call, account).await
 }
 
+/// Handles `users.info`.
 pub(super) async fn info(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let user = find(call, ids::account(&arguments.required("user")?)?).await?;
+    let account = ids::account(&arguments.required("user")?)?;
+    let user = find(call, account).await?;
     Ok(json!({ "user": User::new(call, user) }))
 }
 
+/// Handles `users.profile.get`.
 pub(super) async fn profile(call: &mut Call, arguments: &Arguments) -> Outcome {
     let user = user_or_app(call, arguments, "user").await?;
     Ok(json!({ "profile": User::new(call, user).profile }))
 }
 
+/// Handles `users.getPresence`.
 pub(super) async fn presence(call: &mut Call, arguments: &Arguments) -> Outcome {
     let user = user_or_app(call, arguments, "user").await?;
     Ok(json!({ "presence": if user.is_online { "active" } else { "away" } }))
 }
 
+/// Handles `bots.info`: describes an app or a webhook.
 pub(super) async fn bot(call: &mut Call, arguments: &Arguments) -> Outcome {
     let user = user_or_app(call, arguments, "bot")
         .await
@@ -192,45 +228,69 @@ pub(super) async fn bot(call: &mut Call, arguments: &Arguments) -> Outcome {
 
     let icons = json!({ "image_36": "", "image_48": "", "image_72": "" });
     let app_id = profile.api_app_id.unwrap_or_default();
-    Ok(
-        json!({ "bot": { "id": bot_id, "name": name, "deleted": deleted, "updated": updated, "app_id": app_id, "user_id": id, "icons": icons } }),
-    )
+    Ok(json!({
+        "bot": {
+            "id": bot_id,
+            "name": name,
+            "deleted": deleted,
+            "updated": updated,
+            "app_id": app_id,
+            "user_id": id,
+            "icons": icons,
+        },
+    }))
 }
 
+/// Handles `users.list`: returns one page of the user directory.
 pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
     let after = arguments.text("cursor").map(UserPosition::try_from).transpose();
     let after = after.map_err(|_| {
         SlackError::new("invalid_cursor", "use the `next_cursor` of the previous page")
     })?;
-    let search = SearchPeople::new(
-        String::new(),
-        after.map(|position| position.0),
-        arguments.limit(PROFILES_MAX as u32),
-    );
+    let after = after.map(|UserPosition(position)| position);
+
+    // A search without words lists everyone.
+    let words = String::new();
+    let search = SearchPeople::new(words, after, arguments.limit(PROFILES_MAX as u32));
 
     let page = call.query(search).await?;
     let members: Vec<_> = page.profiles.into_iter().map(|user| User::new(call, user)).collect();
     let next = page.next.map(|next| UserPosition(next).to_string()).unwrap_or_default();
-    Ok(
-        json!({ "members": members, "cache_ts": call.now_ms() / 1000, "response_metadata": { "next_cursor": next } }),
-    )
+    Ok(json!({
+        "members": members,
+        "cache_ts": call.now_ms() / 1000,
+        "response_metadata": { "next_cursor": next },
+    }))
 }
 
 pub(super) async fn all_groups(call: &mut Call) -> Result<Vec<UserGroup>, SlackError> {
     Ok(call.query(ListUserGroups::default()).await?.groups)
 }
 
+/// Returns a JSON array with the Slack IDs of a group's members.
 fn member_ids(group: &UserGroup) -> Value {
-    group.members.iter().map(|(account, _)| user_id(*account)).collect()
+    group.members.iter().map(|(account, _nick)| user_id(*account)).collect()
 }
 
+/// Handles `usergroups.list`.
 pub(super) async fn groups(call: &mut Call, arguments: &Arguments) -> Outcome {
     let mut objects = Vec::new();
     for group in all_groups(call).await? {
         let mut object = json!({
-            "id": ids::group_id(&group.name), "team_id": team_id(call), "is_usergroup": true, "is_subteam": true, "name": group.name,
-            "handle": group.name, "description": "", "is_external": false, "date_create": 0, "date_update": 0, "date_delete": 0,
-            "auto_type": null, "prefs": { "channels": [], "groups": [] }, "user_count": group.members.len(),
+            "id": ids::group_id(&group.name),
+            "team_id": team_id(call),
+            "is_usergroup": true,
+            "is_subteam": true,
+            "name": group.name,
+            "handle": group.name,
+            "description": "",
+            "is_external": false,
+            "date_create": 0,
+            "date_update": 0,
+            "date_delete": 0,
+            "auto_type": null,
+            "prefs": { "channels": [], "groups": [] },
+            "user_count": group.members.len(),
         });
         if arguments.flag("include_users") {
             object["users"] = member_ids(&group);
@@ -240,8 +300,11 @@ pub(super) async fn groups(call: &mut Call, arguments: &Arguments) -> Outcome {
     Ok(json!({ "usergroups": objects }))
 }
 
+/// Handles `usergroups.users.list`.
 pub(super) async fn group_members(call: &mut Call, arguments: &Arguments) -> Outcome {
     let id = arguments.required("usergroup")?;
+
+    // A group's ID is a hash of its name, so it can't be decoded, only compared.
     let group = all_groups(call).await?.into_iter().find(|group| ids::group_id(&group.name) == id);
     let group =
         group.ok_or_else(|| SlackError::new("no_such_subteam", "there is no such user group"))?;

@@ -1,7 +1,15 @@
-//! Views, which are modals and App Homes: the methods that show them, and the JSON in which an app gets them back.
+//! Slack's methods that show views, and the JSON in which an app gets a view back.
 //!
-//! No server stores a view. It is sent to the user's tab together with its *source*, which is the app's JSON in encrypted
-//! form. Modals can be on top of each other, and a *stack* is a list of their IDs, from the bottom.
+//! A view is either a modal, which is a dialog, or an App Home, which is an app's page for one
+//! user. The app describes a view in JSON, called the view's *source*. [`View::check`] validates
+//! the source and converts its blocks to a [`Layout`], which [`View::show`] sends to the user.
+//!
+//! No server stores a view. The layout carries the source in encrypted form, so the user's client
+//! holds it. The IDs that apps use are encrypted [`Ticket`]s, which name the user. Such an ID
+//! stands for a view or for a *trigger*: the permission to open a modal just after a user's action.
+//!
+//! Modals can be on top of each other. A *stack* is a list of their IDs, the bottom one first.
+//! Each time a view is shown, it gets a new *version*, which apps know as the view's `hash`.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -18,10 +26,10 @@ use super::super::call::{Call, inspect};
 use super::tickets::{Target, Ticket};
 use super::{Arguments, Outcome, SlackError, actions, content, ids, users};
 
-/// The most bytes of a view's JSON.
+/// The maximum size of a view's source.
 const JSON_BYTES_MAX: usize = 32 << 10;
-/// Slack's limits for a view's texts, each as a JSON pointer and a number of characters.
-const LIMITS: [(&str, usize); 5] = [
+/// Slack's limits for a view's texts: each text's JSON pointer, and its maximum in characters.
+const TEXT_LIMITS: [(&str, usize); 5] = [
     ("/title/text", 24),
     ("/submit/text", 24),
     ("/close/text", 24),
@@ -29,9 +37,10 @@ const LIMITS: [(&str, usize); 5] = [
     ("/callback_id", 255),
 ];
 
-/// An error in Slack's format for the part of a view at this JSON pointer.
-fn invalid(reason: &str, path: &str) -> SlackError {
-    SlackError::invalid(format!("[ERROR] {reason} [json-pointer:/view{path}]"))
+/// Builds an error in Slack's format for the part of a view at this JSON pointer. An empty pointer
+/// means the whole view.
+fn invalid(reason: &str, pointer: &str) -> SlackError {
+    SlackError::invalid(format!("[ERROR] {reason} [json-pointer:/view{pointer}]"))
 }
 
 fn too_large() -> SlackError {
@@ -54,24 +63,28 @@ fn check_fields(source: &Value, is_modal: bool) -> Result<(), SlackError> {
         return Err(invalid("chatty has no external IDs; use the view's `id`", "/external_id"));
     }
 
-    for (path, max) in LIMITS {
-        let text = source.pointer(path).and_then(Value::as_str).unwrap_or_default();
-        if text.chars().count() > max {
-            return Err(invalid(&format!("must be less than {} characters", max + 1), path));
+    for (pointer, chars_max) in TEXT_LIMITS {
+        let text = source.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
+        if text.chars().count() > chars_max {
+            let reason = format!("must be less than {} characters", chars_max + 1);
+            return Err(invalid(&reason, pointer));
         }
     }
     Ok(())
 }
 
-/// A view that an app has sent, and that can be shown.
+/// A view from an app that has been validated and is ready to be shown.
 pub(super) struct View {
+    /// The app's JSON, in which every block and control has been given an ID.
     source: Value,
     layout: Layout,
+    /// `true` for a modal, and `false` for an App Home.
     is_modal: bool,
 }
 
 impl View {
-    /// Validates a view's JSON, and lays out its blocks.
+    /// Validates a view's source, and converts its blocks to a layout. `is_modal` says whether the
+    /// view must be a modal or an App Home.
     pub(super) async fn check(
         call: &mut Call,
         mut source: Value,
@@ -85,14 +98,19 @@ impl View {
 
         assign_ids(&mut source);
         let surface = if is_modal { Surface::Modal } else { Surface::Home };
+
+        // The directory has the users, groups and rooms that the view refers to by ID.
         let directory = content::directory(call, &json).await?;
         let parts = draw(&source, surface, &directory).map_err(|error| {
-            // The error's pointer starts at the view, but the app expects one that starts at the call's arguments.
+            // The error's pointer starts at the view, but the app expects a pointer that starts at
+            // the call's arguments.
             SlackError::invalid(error.to_string().replace("[json-pointer:", "[json-pointer:/view"))
         })?;
 
-        let packed = pack(&source);
-        let sealed = inspect(&call.gateway, move |replica| replica.seal_app_view(&packed)).await?;
+        // The user's client holds the source but must not read it, so it is encrypted.
+        let compressed = pack(&source);
+        let sealed =
+            inspect(&call.gateway, move |replica| replica.seal_app_view(&compressed)).await?;
         let layout = Layout { parts, source: sealed.into() };
 
         let has_input = layout.blocks().any(|block| matches!(block, Block::Input { .. }));
@@ -102,7 +120,8 @@ impl View {
         Ok(Self { source, layout, is_modal })
     }
 
-    /// Sends the view to the ticket's user, and returns it as the app sees it. For a modal, `stack` ends with its own ID.
+    /// Sends the view to the ticket's user, and returns the response for the app. `stack` ends with
+    /// a modal's own ID, and is empty for an App Home.
     pub(super) async fn show(
         self,
         call: &mut Call,
@@ -111,6 +130,7 @@ impl View {
         step: Step,
     ) -> Outcome {
         let Self { source, layout, is_modal } = self;
+        // `modal` stays unused if the view is an App Home.
         let mut modal = Modal::default();
         modal.id = stack.last().copied().unwrap_or_default();
         modal.title = plain_label(&source["title"]);
@@ -119,49 +139,58 @@ impl View {
         modal.reports_closing = source["notify_on_close"] == true;
         modal.closes_all = source["clear_on_close"] == true;
 
-        let mut replaces = None;
+        let mut replaced_version = None;
         match step {
             Step::Open(trigger) => modal.trigger = Some(trigger),
             Step::Push(trigger) => {
                 modal.trigger = Some(trigger);
                 modal.is_pushed = true;
             }
-            Step::Update(version) => replaces = version,
+            Step::Update(version) => replaced_version = version,
         }
 
         let version = next_version(call.now_ms());
-        let initial: Vec<_> = layout.controls().map(|control| control.initial.clone()).collect();
-        let state = actions::state(&source, &layout, &initial);
+
+        // A view's `state` holds the values of its controls, which the user has not changed yet.
+        let initial_values: Vec<_> =
+            layout.controls().map(|control| control.initial.clone()).collect();
+        let state = actions::state(&source, &layout, &initial_values);
+
         let place = if is_modal { ViewPlace::Modal(modal) } else { ViewPlace::Home };
-        let content = ViewContent::new(ticket.room, place, version, replaces, layout);
+        let content = ViewContent::new(ticket.room, place, version, replaced_version, layout);
         if to_bytes(&content).len() > VIEW_BYTES_MAX {
             return Err(too_large());
         }
 
         call.feature(ShowView::new(ticket.user, content)).await?;
-        Ok(json!({ "view": object(call, ticket, source, stack, version, state).await? }))
+        let view = object(call, ticket, source, stack, version, state).await?;
+        Ok(json!({ "view": view }))
     }
 }
 
 /// How a view gets onto the screen.
 #[derive(Clone, Copy)]
 pub(super) enum Step {
-    /// It is the first modal, and answers the trigger with this number.
+    /// The view is the first modal, and answers the trigger with this number.
     Open(u64),
-    /// It goes on top of the open modals, and answers the trigger with this number.
+    /// The view goes on top of the open modals, and answers the trigger with this number.
     Push(u64),
-    /// It replaces a view: only this version, or without one any version. Apps know a version as the view's `hash`.
+    /// The view replaces an earlier one, provided that the earlier one has this version. With
+    /// `None`, it may have any version.
     Update(Option<u64>),
 }
 
-/// A version for a new view: the cluster's time in microseconds. At this server, it increases even within a millisecond.
+/// Returns a version for a view that is shown now: the cluster's time in microseconds. On one
+/// server, each version is higher than the last, even within a millisecond.
 fn next_version(now_ms: u64) -> u64 {
-    static LAST: AtomicU64 = AtomicU64::new(0);
-    LAST.fetch_max(now_ms * 1000, Ordering::Relaxed);
-    LAST.fetch_add(1, Ordering::Relaxed)
+    static NEXT: AtomicU64 = AtomicU64::new(0);
+    NEXT.fetch_max(now_ms * 1000, Ordering::Relaxed);
+    NEXT.fetch_add(1, Ordering::Relaxed)
 }
 
-/// Completes a view's source with what Slack adds. `stack` ends with a modal's own ID, and is empty for an App Home.
+/// Builds Slack's object for a view, by adding IDs, defaults and `state` to the source in `view`.
+/// `stack` ends with a modal's own ID, and is empty for an App Home. `state` holds the values of
+/// the view's controls.
 pub(super) async fn object(
     call: &Call,
     ticket: &Ticket,
@@ -170,6 +199,7 @@ pub(super) async fn object(
     version: u64,
     state: Value,
 ) -> Outcome {
+    // The IDs under which the app knows the stack's modals, or else the App Home.
     let mut view_ids = Vec::new();
     for id in stack {
         view_ids.push(ticket.seal_for(call, Target::Modal(*id)).await?);
@@ -179,8 +209,14 @@ pub(super) async fn object(
     }
 
     let defaults = json!({
-        "private_metadata": "", "callback_id": "", "external_id": "", "title": null, "submit": null, "close": null,
-        "clear_on_close": false, "notify_on_close": false,
+        "private_metadata": "",
+        "callback_id": "",
+        "external_id": "",
+        "title": null,
+        "submit": null,
+        "close": null,
+        "clear_on_close": false,
+        "notify_on_close": false,
     });
     for (key, value) in defaults.as_object().into_iter().flatten() {
         if view[key].is_null() {
@@ -191,6 +227,7 @@ pub(super) async fn object(
     let app = call.account().bits();
     view["id"] = json!(view_ids.last());
     view["root_view_id"] = json!(view_ids.first());
+    // The previous view is the modal directly below this one, if there is one.
     view["previous_view_id"] = json!(view_ids.iter().nth_back(1));
     view["hash"] = version.to_string().into();
     view["state"] = state;
@@ -201,15 +238,20 @@ pub(super) async fn object(
     Ok(view)
 }
 
-/// Opens a modal, or with `is_pushed` puts one on top of those that are open.
+/// Handles `views.open`, which opens a first modal. If `is_pushed` is true, handles `views.push`,
+/// which puts a modal on top of those that are open.
 pub(super) async fn open(call: &mut Call, arguments: &Arguments, is_pushed: bool) -> Outcome {
-    let view = View::check(call, arguments.object("view")?, true).await?;
+    let is_modal = true;
+    let view = View::check(call, arguments.object("view")?, is_modal).await?;
+
+    let invalid_trigger = || {
+        let reason = "use the `trigger_id` of a command, a click or a shortcut";
+        SlackError::new("invalid_trigger_id", reason)
+    };
     let ticket = Ticket::open(call, &arguments.required("trigger_id")?).await?;
-    let Some(ticket @ Ticket { target: Target::Trigger { id, modals, .. }, .. }) = &ticket else {
-        return Err(SlackError::new(
-            "invalid_trigger_id",
-            "use the `trigger_id` of a command, a click or a shortcut",
-        ));
+    let ticket = ticket.ok_or_else(invalid_trigger)?;
+    let Target::Trigger { id: trigger, modals: open_modals, .. } = &ticket.target else {
+        return Err(invalid_trigger());
     };
     if ticket.is_expired(call.now_ms()) {
         return Err(SlackError::new(
@@ -218,8 +260,11 @@ pub(super) async fn open(call: &mut Call, arguments: &Arguments, is_pushed: bool
         ));
     }
 
-    let (mut stack, step) =
-        if is_pushed { (modals.clone(), Step::Push(*id)) } else { (Vec::new(), Step::Open(*id)) };
+    let (mut stack, step) = if is_pushed {
+        (open_modals.clone(), Step::Push(*trigger))
+    } else {
+        (Vec::new(), Step::Open(*trigger))
+    };
     if stack.len() >= MODALS_MAX {
         return Err(SlackError::new(
             "push_limit_reached",
@@ -227,10 +272,13 @@ pub(super) async fn open(call: &mut Call, arguments: &Arguments, is_pushed: bool
         ));
     }
 
-    stack.push(call.new_mid()?);
-    view.show(call, ticket, &stack, step).await
+    let modal_id = call.new_mid()?;
+    stack.push(modal_id);
+    view.show(call, &ticket, &stack, step).await
 }
 
+/// Returns the step for a call that replaces a view. The optional argument `hash` is the version
+/// that the app expects the view to have.
 fn update_step(arguments: &Arguments) -> Result<Step, SlackError> {
     let Some(hash) = arguments.text("hash") else { return Ok(Step::Update(None)) };
     let version =
@@ -238,6 +286,7 @@ fn update_step(arguments: &Arguments) -> Result<Step, SlackError> {
     Ok(Step::Update(Some(version)))
 }
 
+/// Handles `views.update`: replaces a modal or an App Home.
 pub(super) async fn update(call: &mut Call, arguments: &Arguments) -> Outcome {
     if arguments.text("view_id").is_none() && arguments.text("external_id").is_some() {
         return Err(SlackError::invalid("chatty has no external IDs; send `view_id`"));
@@ -258,10 +307,14 @@ pub(super) async fn update(call: &mut Call, arguments: &Arguments) -> Outcome {
     view.show(call, &ticket, &stack, update_step(arguments)?).await
 }
 
-/// Shows a user's App Home.
+/// Handles `views.publish`: shows a user's App Home.
 pub(super) async fn publish(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let view = View::check(call, arguments.object("view")?, false).await?;
-    let user = users::find(call, ids::account(&arguments.required("user_id")?)?).await?.account;
+    let is_modal = false;
+    let view = View::check(call, arguments.object("view")?, is_modal).await?;
+
+    let account = ids::account(&arguments.required("user_id")?)?;
+    // The lookup fails if there is no such user.
+    let user = users::find(call, account).await?.account;
     let ticket = Ticket { user, room: RoomId::direct(call.account(), user), target: Target::Home };
     view.show(call, &ticket, &[], update_step(arguments)?).await
 }
