@@ -1,13 +1,23 @@
-//! Keeps a certificate for browsers without the operator's help: `https` in `[web]`.
+//! Gets and renews the web app's certificate without the operator's help, if `https` is set in the
+//! `[web]` section of the configuration.
 //!
-//! Servers share one [`Credential`] over their links: the certificate for their common name with
-//! `"acme"`, or the root that signs each server's own certificate with `"private"`. Each announces
-//! its [`Status`], takes over a better credential from the others, and gets a new one only when it
-//! is its turn ([`election`]).
+//! The servers share a [`Credential`], which is a certificate and its key. There are two modes:
 //!
-//! A credential's subject is a text that says what the credential is for. Only servers that need
-//! the same subject share one. With `"acme"`, a server runs one [`AutomaticHttps`] task for each
-//! [`Scope`], that is, for each origin at which it can be opened.
+//! - With `"acme"`, the credential is the certificate for the servers' common host name, ordered
+//!   from an ACME authority such as Let's Encrypt. The authority checks the name by connecting to
+//!   it with a *challenge*. Any server may get that connection, so all of them answer it.
+//! - With `"private"`, the credential is a root certificate that users install on their devices.
+//!   Each server uses the root to issue its own certificates.
+//!
+//! A credential's *subject* is a text that says what the credential is for. A server's *peers* are
+//! the linked servers that need the same subject. Each server announces its [`Status`] to the
+//! others, adopts a peer's credential if that is better than its own, and gets a new one only when
+//! [`election`] chooses it.
+//!
+//! A server can be opened at up to three origins, each of which is a [`Scope`]: the main origin,
+//! the *direct* origin that leads to this server alone, and the cluster's *previous* public name.
+//! With `"acme"`, each scope has its own [`AutomaticHttps`] task. With `"private"`, the task of the
+//! main scope certifies all three.
 
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
@@ -32,11 +42,14 @@ use super::election::{self, Backoff, Candidate};
 use super::private_root;
 use super::renewal::RenewalAdvice;
 use super::site::{SiteWatch, origin_host};
-use super::tls::{Certificates, Scope, chain};
+use super::tls::{self, Certificates, Scope};
 use crate::config::{Acme, Config, Https};
 use crate::system::hosts::is_private;
 
-/// The file of the certificate from an ACME authority. A removed server deletes all `.key` files.
+// The files in the data directory that store the credentials. Their names end in `.key`, because a
+// server that is removed from its cluster deletes all such files.
+
+/// The file of the ACME certificate for the main origin.
 const ACME_FILE: &str = "web-certificate.key";
 /// The file of the ACME certificate for the direct origin, which leads to this server alone.
 const DIRECT_FILE: &str = "web-direct-certificate.key";
@@ -44,7 +57,8 @@ const DIRECT_FILE: &str = "web-direct-certificate.key";
 const PREVIOUS_FILE: &str = "web-previous-certificate.key";
 /// The file of the private root.
 const ROOT_FILE: &str = "web-root.key";
-/// How often the clock is compared with the certificate.
+
+/// How often the task checks its credential if nothing else wakes it.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// After its start, a server waits this long for the others, which may have the credential.
 const STARTUP_WAIT: Duration = Duration::from_secs(30);
@@ -52,12 +66,15 @@ const STARTUP_WAIT: Duration = Duration::from_secs(30);
 /// What a server announces about its credential.
 #[derive(Serialize, Deserialize)]
 struct Status {
-    /// The [`Credential::subject`] that it needs.
+    /// The [`Credential::subject`] that the sender needs.
     subject: String,
+    /// Whether the sender serves clients. Only then can it be chosen to get a credential.
     is_serving: bool,
+    /// Whether the sender has a credential, even if `credential` is `None`.
     has_credential: bool,
-    /// Only sent while a linked server needs the same subject.
+    /// The sender's credential. It is only sent while the sender has a peer.
     credential: Option<Credential>,
+    /// Whether the sender has an ACME order in progress.
     is_ordering: bool,
     /// The ACME challenge of the sender's own order.
     challenge: Option<Challenge>,
@@ -65,23 +82,51 @@ struct Status {
     answering: Option<Challenge>,
     /// The sender's failed attempts since the credential became due.
     failures: u32,
-    /// Why its last attempt failed.
+    /// Why the sender's last attempt failed.
     error: Option<String>,
 }
 
-/// The task that keeps the certificate current.
+/// A linked server that needs the same subject as this one, and what it has announced.
+struct Peer<'a> {
+    name: &'a ServerName,
+    status: &'a Status,
+}
+
+/// The challenge of this server's own ACME order.
+struct OwnChallenge {
+    challenge: Challenge,
+    /// Tells the order that all peers answer the challenge. It is `None` once that has been sent.
+    all_answering: Option<oneshot::Sender<()>>,
+}
+
+/// What the certificates that browsers get are made from.
+#[derive(PartialEq)]
+struct CertificateSource {
+    /// The [`Credential::chain`].
+    chain: String,
+    /// All the hosts that are certified.
+    hosts: Vec<String>,
+}
+
+/// The task that keeps the certificate of one [`Scope`] current.
 pub(super) struct AutomaticHttps {
+    /// This server's name.
     name: ServerName,
+    /// The server's data directory.
     data: PathBuf,
     mode: Https,
     scope: Scope,
+    /// Asks the ACME authority when it wants the certificate to be renewed.
     renewal: RenewalAdvice,
-    /// The cluster's authority. It is part of the subject, so a credential from another cluster, or
-    /// from before the cluster got new keys, is dropped.
-    authority: Fingerprint,
+    /// The fingerprint of the cluster's own certificate authority. It is part of the subject, so a
+    /// credential from another cluster, or from before the cluster got new keys, is dropped.
+    cluster_authority: Fingerprint,
     cluster: ClusterWatch,
+    /// The origins at which this server can currently be opened.
     site: SiteWatch,
+    /// Exchanges each server's [`Status`] with the linked servers.
     announcements: Announcements,
+    /// Where certificates are installed, so that TLS handshakes present them.
     certificates: Certificates,
     /// When this server stops waiting for servers that it has not heard from.
     wait_until: Instant,
@@ -90,35 +135,37 @@ pub(super) struct AutomaticHttps {
     /// The [`Credential::subject`] that this server needs.
     subject: String,
     credential: Option<Credential>,
+    /// The file in which `credential` is stored.
     file: StateFile,
-    /// The credential's chain and the hosts from which the current certificate was made.
-    installed: Option<(String, Vec<String>)>,
+    /// What the installed certificates were made from. It shows when they must be replaced.
+    installed: Option<CertificateSource>,
     /// The ACME order in progress, if any. It returns the certificate chain and the key.
     order: JoinSet<Result<(String, String), String>>,
     /// The channel through which the order asks for its challenge to be answered.
     challenge_sender: mpsc::Sender<ChallengeRequest>,
     challenge_receiver: mpsc::Receiver<ChallengeRequest>,
-    /// The order's challenge, and the signal that all linked servers answer it.
-    challenge: Option<(Challenge, Option<oneshot::Sender<()>>)>,
+    own_challenge: Option<OwnChallenge>,
+    /// The challenge that this server answers, which is its own or a peer's.
     answering: Option<Challenge>,
     backoff: Backoff,
+    /// Why this server's last attempt to get a credential failed.
     error: Option<String>,
 }
 
 impl AutomaticHttps {
-    /// Installs the stored certificate, so that it is there for the first connection. Returns
-    /// `None` if `https` is not set, or if this scope needs no task of its own.
+    /// Creates the task, and installs the stored certificate so that it is there for the first
+    /// connection. Returns `None` if `https` is not set, or if this scope needs no task of its own.
     pub(super) fn new(
         config: &Config,
         scope: Scope,
-        authority: Fingerprint,
+        cluster_authority: Fingerprint,
         cluster: ClusterWatch,
         site: SiteWatch,
         announcements: Announcements,
         certificates: Certificates,
     ) -> Option<Self> {
         let mode = config.web.https.clone()?;
-        let (file_name, announcements, wait) = match (scope, &mode) {
+        let (file_name, announcements, startup_wait) = match (scope, &mode) {
             (Scope::Main, Https::Private) => (ROOT_FILE, announcements, STARTUP_WAIT),
             (Scope::Main, Https::Acme(_)) => (ACME_FILE, announcements, STARTUP_WAIT),
             (Scope::Previous, Https::Acme(_)) => (PREVIOUS_FILE, announcements, STARTUP_WAIT),
@@ -138,12 +185,12 @@ impl AutomaticHttps {
             mode,
             scope,
             renewal: RenewalAdvice::default(),
-            authority,
+            cluster_authority,
             cluster,
             site,
             announcements,
             certificates,
-            wait_until: Instant::now() + wait,
+            wait_until: Instant::now() + startup_wait,
             host: String::new(),
             subject: String::new(),
             credential: credential.filter(Credential::is_intact),
@@ -152,7 +199,7 @@ impl AutomaticHttps {
             order: JoinSet::new(),
             challenge_sender,
             challenge_receiver,
-            challenge: None,
+            own_challenge: None,
             answering: None,
             backoff: Backoff::default(),
             error: None,
@@ -163,7 +210,7 @@ impl AutomaticHttps {
 
     /// Runs until the server stops.
     pub(super) async fn run(mut self) {
-        let mut peers = self.announcements.watch();
+        let mut announcement_watch = self.announcements.watch();
         loop {
             self.step();
             if let Some(credential) = &self.credential {
@@ -171,13 +218,14 @@ impl AutomaticHttps {
             }
 
             tokio::select! {
-                Some((challenge, installed)) = self.challenge_receiver.recv() => {
-                    self.challenge = Some((challenge, Some(installed)));
+                Some((challenge, sender)) = self.challenge_receiver.recv() => {
+                    let all_answering = Some(sender);
+                    self.own_challenge = Some(OwnChallenge { challenge, all_answering });
                 }
-                Some(done) = self.order.join_next() => {
-                    self.finish_order(done.unwrap_or_else(|panic| Err(panic.to_string())));
+                Some(joined) = self.order.join_next() => {
+                    self.finish_order(joined.unwrap_or_else(|panic| Err(panic.to_string())));
                 }
-                () = peers.changed() => {}
+                () = announcement_watch.changed() => {}
                 () = tokio::time::sleep(CHECK_INTERVAL) => {}
             }
         }
@@ -196,31 +244,39 @@ impl AutomaticHttps {
             Topic::WebCertificate
         };
         let linked = self.announcements.read::<Status>(topic);
-        let peers: Vec<(&ServerName, &Status)> = linked
+        let peers: Vec<Peer<'_>> = linked
             .iter()
-            .filter_map(|peer| Some((&peer.name, peer.document.as_ref()?)))
-            .filter(|(_, status)| status.subject == self.subject)
+            .filter_map(|server| {
+                Some(Peer { name: &server.name, status: server.document.as_ref()? })
+            })
+            .filter(|peer| peer.status.subject == self.subject)
             .collect();
-        for (name, status) in &peers {
-            self.adopt(name, status);
+        for peer in &peers {
+            self.adopt_if_better(peer.name, peer.status);
         }
 
-        let has_waited = self.has_waited_for(&linked);
+        let has_waited = self.poll_wait_for_others(&linked);
         let validity = self.credential.as_ref().and_then(Credential::validity);
-        let is_advised = self.is_renewal_advised();
+        let is_renewal_advised = self.poll_renewal_advice();
         let is_fresh = validity.is_some_and(|validity| !is_due(validity, SystemTime::now()));
-        if is_fresh && !is_advised {
+        if is_fresh && !is_renewal_advised {
             self.backoff = Backoff::default();
             self.error = None;
-        } else if self.is_own_turn(&peers) && has_waited {
-            self.obtain();
+        } else {
+            let candidates = self.candidates(&peers);
+            let now = Instant::now();
+            self.backoff.observe(&candidates, now);
+            let is_own_turn = self.is_own_turn(&peers, &candidates);
+            if has_waited && is_own_turn && self.backoff.allows_attempt(now) {
+                self.obtain();
+            }
         }
 
         if let Err(error) = self.install() {
             let error = Some(format!("cannot use the web app's certificate: {error}"));
             self.certificates.set_https_error(error);
         } else {
-            let peer_error = || peers.iter().find_map(|(_, status)| status.error.clone());
+            let peer_error = || peers.iter().find_map(|peer| peer.status.error.clone());
             self.certificates.set_https_error(self.error.clone().or_else(peer_error));
         }
 
@@ -228,23 +284,24 @@ impl AutomaticHttps {
         self.announcements.publish(topic, &self.status(&peers));
     }
 
-    /// The status to announce. `peers` are the linked servers that need the same subject.
-    fn status(&self, peers: &[(&ServerName, &Status)]) -> Status {
+    /// Builds the status that this server announces.
+    fn status(&self, peers: &[Peer<'_>]) -> Status {
         Status {
             subject: self.subject.clone(),
             is_serving: self.is_serving(),
             has_credential: self.credential.is_some(),
-            credential: self.credential.clone().filter(|_| !peers.is_empty()),
+            credential: if peers.is_empty() { None } else { self.credential.clone() },
             is_ordering: !self.order.is_empty(),
-            challenge: self.challenge.as_ref().map(|(challenge, _)| *challenge),
+            challenge: self.own_challenge.as_ref().map(|own| own.challenge),
             answering: self.answering,
             failures: self.backoff.own_failures,
             error: self.error.clone(),
         }
     }
 
-    /// Whether the ACME authority advises renewing the certificate now.
-    fn is_renewal_advised(&mut self) -> bool {
+    /// Returns whether the ACME authority advises renewing the certificate now. From time to time,
+    /// this starts a request for new advice in the background.
+    fn poll_renewal_advice(&mut self) -> bool {
         let (Https::Acme(authority), Some(credential)) = (&self.mode, &self.credential) else {
             return false;
         };
@@ -252,6 +309,8 @@ impl AutomaticHttps {
         self.renewal.is_due(client, &credential.chain)
     }
 
+    /// Prepares a client of the ACME authority, which can place an order or ask for renewal advice.
+    /// Nothing is sent yet.
     fn acme_order(&self, authority: &Acme) -> AcmeOrder {
         // The tasks of the scopes run at the same time, so each has its own account file.
         let account_file = match self.scope {
@@ -268,7 +327,8 @@ impl AutomaticHttps {
         }
     }
 
-    /// Starts over if the server needs a certificate for another name.
+    /// Updates the host and the subject from the server's current origins. If the subject has
+    /// changed, this drops any order and starts over, with a stored credential if one fits.
     fn follow_site(&mut self) {
         let site = self.site.borrow().clone();
         let origin = match self.scope {
@@ -276,41 +336,48 @@ impl AutomaticHttps {
             Scope::Direct => &site.direct,
             Scope::Previous => &site.previous,
         };
-        self.host = bare(origin_host(origin.as_deref().unwrap_or_default()));
+        self.host = without_brackets(origin_host(origin.as_deref().unwrap_or_default()));
+
+        // `of` selects the certificates of this scope, and records the host that they are for.
         self.certificates = self.certificates.of(self.scope, &self.host);
 
         let subject = match &self.mode {
-            Https::Acme(acme) => format!("{} {} {}", self.authority, self.host, acme.directory),
-            Https::Private => root_subject(self.authority),
+            Https::Acme(acme) => {
+                format!("{} {} {}", self.cluster_authority, self.host, acme.directory)
+            }
+            Https::Private => root_subject(self.cluster_authority),
         };
 
         if subject == self.subject {
             return;
         }
 
-        // When the public name changes, its certificate moves from one task to the other.
-        let stored = [ACME_FILE, PREVIOUS_FILE]
-            .into_iter()
-            .filter_map(|file| StateFile::open(&self.data, file).1);
+        // When the public name changes, its certificate moves between the main task and that of the
+        // previous name. So look in the files of both.
+        let stored = [ACME_FILE, PREVIOUS_FILE].into_iter().filter_map(|file_name| {
+            let (_, credential) = StateFile::open::<Credential>(&self.data, file_name);
+            credential
+        });
         let current = self.credential.take();
         self.credential = current
             .into_iter()
             .chain(stored)
-            .find(|candidate| candidate.subject == subject && candidate.is_intact());
+            .find(|credential| credential.subject == subject && credential.is_intact());
 
         self.order = JoinSet::new();
-        self.challenge = None;
+        self.own_challenge = None;
         self.backoff = Backoff::default();
         self.error = None;
         self.subject = subject;
     }
 
-    /// Takes another server's credential if it is better.
+    /// Takes a peer's credential if it is better than this server's.
     ///
     /// Of two ACME certificates, the newer is better. Of two roots, the older is better, because
     /// devices have installed it. Of two versions of one root, the one with more names is better.
-    fn adopt(&mut self, peer: &ServerName, status: &Status) {
+    fn adopt_if_better(&mut self, peer: &ServerName, status: &Status) {
         let is_root = self.mode == Https::Private;
+        // A higher rank is better. The chain only breaks ties, so that all servers agree.
         let rank = |credential: &Credential| {
             let time_rank =
                 if is_root { u64::MAX - credential.created_ms } else { credential.created_ms };
@@ -326,14 +393,16 @@ impl AutomaticHttps {
         }
     }
 
+    /// Whether this server is a full member of the cluster, and so serves clients.
     fn is_serving(&self) -> bool {
         self.cluster.borrow().status == MemberStatus::Member(Stage::Full)
     }
 
-    /// Whether this server is the one that should get a new credential now.
-    fn is_own_turn(&mut self, peers: &[(&ServerName, &Status)]) -> bool {
+    /// Lists the servers that could get a new credential: the serving ones among this server and
+    /// its peers.
+    fn candidates(&self, peers: &[Peer<'_>]) -> Vec<Candidate> {
         let mut candidates = Vec::new();
-        for &(name, status) in peers {
+        for &Peer { name, status } in peers {
             if status.is_serving {
                 candidates.push(Candidate { name: name.clone(), failures: status.failures });
             }
@@ -342,33 +411,40 @@ impl AutomaticHttps {
             let failures = self.backoff.own_failures;
             candidates.push(Candidate { name: self.name.clone(), failures });
         }
+        candidates
+    }
 
+    /// Whether the election chooses this server, and no credential is on its way already.
+    fn is_own_turn(&self, peers: &[Peer<'_>], candidates: &[Candidate]) -> bool {
         // A peer may be ordering a credential, or have one that it has not sent yet.
-        let peer_may_provide = peers.iter().any(|(_, status)| {
+        let peer_may_provide = peers.iter().any(|Peer { status, .. }| {
             status.is_ordering || (status.has_credential && status.credential.is_none())
         });
 
-        self.backoff.allows(&candidates, Instant::now())
-            && self.order.is_empty()
+        self.order.is_empty()
             && !peer_may_provide
-            && election::choose(&self.subject, &candidates) == Some(&self.name)
+            && election::choose(&self.subject, candidates) == Some(&self.name)
     }
 
-    /// Whether the other servers have had their chance to provide the credential. A second root
-    /// would lock devices out, so a minority never creates one.
-    fn has_waited_for(&mut self, linked: &[Announced<Status>]) -> bool {
+    /// Ends the [`STARTUP_WAIT`] early if every other server has announced its status. Returns
+    /// whether the other servers have had their chance to provide the credential.
+    ///
+    /// For a private root, this server and the linked ones must also be a majority. The rest may
+    /// have a root already, and a second root would lock devices out.
+    fn poll_wait_for_others(&mut self, linked: &[Announced<Status>]) -> bool {
         let cluster = self.cluster.borrow();
-        let find = |name: &ServerName| linked.iter().find(|peer| peer.name == *name);
-        let has_answered =
-            |name: &ServerName| find(name).is_some_and(|peer| peer.document.is_some());
-        let is_present = |name: &ServerName| *name == self.name || find(name).is_some();
+        let find_linked = |name: &ServerName| linked.iter().find(|server| server.name == *name);
+        let has_announced =
+            |name: &ServerName| find_linked(name).is_some_and(|server| server.document.is_some());
+        let is_present = |name: &ServerName| *name == self.name || find_linked(name).is_some();
 
         let now = Instant::now();
-        if cluster.members.others().all(|server| has_answered(&server.name)) {
+        if cluster.members.others().all(|server| has_announced(&server.name)) {
             self.wait_until = now;
         }
-        self.wait_until <= now
-            && (self.mode != Https::Private || cluster.members.is_quorum(is_present))
+
+        let needs_majority = self.mode == Https::Private;
+        self.wait_until <= now && (!needs_majority || cluster.members.is_quorum(is_present))
     }
 
     /// Starts an ACME order, or creates the private root.
@@ -392,15 +468,20 @@ impl AutomaticHttps {
         }
     }
 
+    /// Handles the end of an ACME order. A successful `result` is the certificate chain and the
+    /// key.
     fn finish_order(&mut self, result: Result<(String, String), String>) {
-        self.challenge = None;
+        self.own_challenge = None;
         if let Err(error) = result.and_then(|(chain, key)| self.accept_ordered(chain, key)) {
             self.fail(format!("cannot get a certificate for {}: {error}", self.host));
         }
     }
 
+    /// Makes a newly ordered certificate the credential. Fails if the certificate is unusable. Also
+    /// fails if it is already due for renewal, but keeps it in that case.
     fn accept_ordered(&mut self, chain: String, key: String) -> Result<(), String> {
         let subject = self.subject.clone();
+        // `created_ms` is filled in below, once the certificate has been parsed.
         let new = Credential { subject, created_ms: 0, names: Vec::new(), chain, key };
         let validity = new.validity().filter(|_| new.is_intact());
         let validity = validity.ok_or("the authority sent an unusable certificate")?;
@@ -414,54 +495,62 @@ impl AutomaticHttps {
         Ok(())
     }
 
+    /// Records a failed attempt to get a credential, which delays the next attempt.
     fn fail(&mut self, reason: String) {
         tracing::warn!("{reason}");
         self.error = Some(reason);
         self.backoff.fail(Instant::now());
     }
 
-    /// Presents the credential to browsers, or a certificate that it signs.
+    /// Makes TLS handshakes present the ACME certificate, or certificates that the private root
+    /// signs. Does nothing if the installed certificates are still right.
+    ///
+    /// If the root doesn't cover one of this server's hosts yet, the host is added to it first.
     fn install(&mut self) -> Result<(), String> {
         let Some(credential) = &mut self.credential else { return Ok(()) };
         let now = SystemTime::now();
         let is_root = self.mode == Https::Private;
 
         // The hosts of the main certificate, and those that get a separate certificate each.
-        let mut hosts = vec![self.host.clone()];
-        let mut others = Vec::new();
+        let mut main_hosts = vec![self.host.clone()];
+        let mut separate_hosts = Vec::new();
         if is_root {
             let site = self.site.borrow().clone();
-            let own_host = bare(&site.host);
-            // Only a private host is added to the main certificate. Any other name would make
-            // devices with an earlier version of the root reject the whole certificate.
+
+            // Other servers reach this one at `own_host`. It is only added to the main certificate
+            // if it is on a private network. Any other name would make devices with an earlier
+            // version of the root reject the whole certificate.
+            let own_host = without_brackets(&site.host);
             if is_private(&own_host) {
                 if own_host != self.host {
-                    hosts.push(own_host);
+                    main_hosts.push(own_host);
                 }
             } else if site.direct.is_some() {
-                others.push((Scope::Direct, own_host));
+                separate_hosts.push((Scope::Direct, own_host));
             }
             if let Some(previous) = &site.previous {
-                others.push((Scope::Previous, bare(origin_host(previous))));
+                separate_hosts.push((Scope::Previous, without_brackets(origin_host(previous))));
             }
 
-            for (_, host) in &others {
+            for (_, host) in &separate_hosts {
                 extend_root_to(credential, host)?;
             }
             extend_root_to(credential, &self.host)?;
         }
 
+        // A certificate from the root is issued anew when it is due, or not valid yet.
         let is_outdated = |validity| is_due(validity, now) || now < validity.not_before();
         let needs_reissue = is_root && self.certificates.validity().is_none_or(is_outdated);
-        let other_hosts = others.iter().map(|(_, host)| host);
-        let all_hosts: Vec<String> = hosts.iter().chain(other_hosts).cloned().collect();
-        let source = (credential.chain.clone(), all_hosts);
+
+        let mut all_hosts = main_hosts.clone();
+        all_hosts.extend(separate_hosts.iter().map(|(_, host)| host.clone()));
+        let source = CertificateSource { chain: credential.chain.clone(), hosts: all_hosts };
         if self.installed.as_ref() == Some(&source) && !needs_reissue {
             return Ok(());
         }
 
         if is_root {
-            issue_from_root(&self.certificates, credential, &hosts, &others, now)?;
+            issue_from_root(&self.certificates, credential, &main_hosts, &separate_hosts, now)?;
         } else {
             self.certificates.set_for_browsers(&credential.chain, &credential.key, None)?;
         }
@@ -469,11 +558,13 @@ impl AutomaticHttps {
         Ok(())
     }
 
-    /// Answers the challenge of whichever server is ordering, since the name may resolve to any.
-    fn answer_challenge(&mut self, peers: &[(&ServerName, &Status)]) {
-        let own = self.challenge.as_ref().map(|(challenge, _)| *challenge);
-        let wanted = own.or_else(|| peers.iter().find_map(|(_, status)| status.challenge));
+    /// Installs the answer to the ACME challenge of whichever server is ordering, or removes the
+    /// answer if there is no challenge.
+    fn answer_challenge(&mut self, peers: &[Peer<'_>]) {
+        let own = self.own_challenge.as_ref().map(|pending| pending.challenge);
+        let wanted = own.or_else(|| peers.iter().find_map(|peer| peer.status.challenge));
         if wanted != self.answering {
+            // The answer to a challenge is a special certificate and its key.
             let answer = wanted.map(|challenge| challenge_certificate(&self.host, challenge));
             let answer = answer.transpose().map_err(|error| error.to_string());
             if let Err(cause) = answer.and_then(|answer| self.certificates.set_challenge(answer)) {
@@ -483,12 +574,11 @@ impl AutomaticHttps {
         }
 
         // This server's order may go on once all peers answer its challenge.
-        if let Some((_, installed)) = &mut self.challenge
-            && peers.iter().all(|(_, status)| status.answering == own)
-            && let Some(installed) = installed.take()
-        {
+        let is_answered_by_all = peers.iter().all(|peer| peer.status.answering == own);
+        if is_answered_by_all && let Some(pending) = &mut self.own_challenge {
+            let Some(all_answering) = pending.all_answering.take() else { return };
             // The order may have stopped waiting.
-            let _ = installed.send(());
+            let _ = all_answering.send(());
         }
     }
 }
@@ -502,43 +592,47 @@ fn extend_root_to(root: &mut Credential, host: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Issues one certificate for `hosts` and one for each of `others`, and presents them to browsers.
+/// Issues one certificate for all `main_hosts` and one for each of the `separate_hosts`, and
+/// presents them to browsers.
 fn issue_from_root(
     certificates: &Certificates,
     root: &Credential,
-    hosts: &[String],
-    others: &[(Scope, String)],
+    main_hosts: &[String],
+    separate_hosts: &[(Scope, String)],
     now: SystemTime,
 ) -> Result<(), String> {
-    // Clear the previous public name, which may have been dropped. If not, the loop sets it again.
+    // `of` records the host of a scope. Clear that of the previous public name, which may have been
+    // dropped. If it is still in use, the loop sets it again.
     certificates.of(Scope::Previous, "");
-    for (scope, host) in others {
+    for (scope, host) in separate_hosts {
         let issued = private_root::issue(root, std::slice::from_ref(host), now);
         let (leaf, key) = issued.map_err(|error| error.to_string())?;
         certificates.of(*scope, host).set_for_browsers(&leaf, &key, None)?;
     }
 
-    let issued = private_root::issue(root, hosts, now);
+    let issued = private_root::issue(root, main_hosts, now);
     let (leaf, key) = issued.map_err(|error| error.to_string())?;
-    let root_certificate = chain(&root.chain)?.swap_remove(0);
+    let root_certificate = tls::chain(&root.chain)?.swap_remove(0);
     let fingerprint = private_root::fingerprint(&root_certificate);
     tracing::info!("the web app's root certificate has the fingerprint {fingerprint}");
     certificates.set_for_browsers(&leaf, &key, Some(root_certificate))
 }
 
-/// A host as certificates name it: an IPv6 address has no brackets.
-fn bare(host: &str) -> String {
+/// Writes a host as certificates name it, which is without the brackets around an IPv6 address.
+fn without_brackets(host: &str) -> String {
     host.trim_matches(['[', ']']).to_owned()
 }
 
-fn root_subject(authority: Fingerprint) -> String {
-    format!("{authority} root")
+/// Returns the subject of a cluster's private root.
+fn root_subject(cluster_authority: Fingerprint) -> String {
+    format!("{cluster_authority} root")
 }
 
-/// The fingerprint of the private root that a server uses, once it has one.
+/// Reads the fingerprint of a server's private root from its data directory. Returns `None` if the
+/// server doesn't use a private root, or has none for its current cluster yet.
 pub fn root_fingerprint(config: &Config) -> Option<String> {
     let authority_pem = files::read(&config.authority).ok()?;
-    let authority = chain(&authority_pem).ok()?;
+    let authority = tls::chain(&authority_pem).ok()?;
     let subject = root_subject(Fingerprint::of(authority.first()?));
 
     let (_, stored) = StateFile::open::<Credential>(&config.data, ROOT_FILE);
@@ -547,6 +641,6 @@ pub fn root_fingerprint(config: &Config) -> Option<String> {
         return None;
     }
 
-    let certificates = chain(&root.chain).ok()?;
+    let certificates = tls::chain(&root.chain).ok()?;
     Some(private_root::fingerprint(certificates.first()?))
 }

@@ -1,4 +1,8 @@
-//! Asks a TLS client for an optional certificate, which only serves to identify its key.
+//! The verifier with which the TLS listener for IRC asks clients for an optional certificate.
+//!
+//! IRC users sign their certificates themselves, and a certificate only serves to identify the
+//! user's key. So its issuer, names and dates are not checked. The client must only prove that it
+//! has the private key, by signing the handshake.
 
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_key};
@@ -7,7 +11,8 @@ use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
 use x509_parser::x509::SubjectPublicKeyInfo;
 
-/// Accepts no certificate, or any whose key the client has. IRC users sign their own.
+/// Accepts a client without a certificate, or with any certificate whose private key it has. The
+/// field lists the signature algorithms that the client may use.
 #[derive(Debug)]
 pub(super) struct AnyCertificate(pub(super) WebPkiSupportedAlgorithms);
 
@@ -22,10 +27,11 @@ impl ClientCertVerifier for AnyCertificate {
 
     fn verify_client_cert(
         &self,
-        _: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        _: UnixTime,
+        _certificate: &CertificateDer<'_>,
+        _intermediates: &[CertificateDer<'_>],
+        _now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
+        // Any certificate will do. The two methods below check that the client has its key.
         Ok(ClientCertVerified::assertion())
     }
 
@@ -36,8 +42,11 @@ impl ClientCertVerifier for AnyCertificate {
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
         let key = public_key(certificate)?.subject_public_key;
-        let mut algorithms = self
-            .0
+        let Self(supported) = self;
+
+        // In TLS 1.2, one signature scheme can stand for several algorithms. The signature is valid
+        // if any algorithm of the client's scheme accepts it.
+        let mut algorithms = supported
             .mapping
             .iter()
             .filter(|(scheme, _)| *scheme == signed.scheme)
@@ -45,9 +54,12 @@ impl ClientCertVerifier for AnyCertificate {
         let is_valid = algorithms.any(|algorithm| {
             algorithm.verify_signature(&key.data, message, signed.signature()).is_ok()
         });
-        is_valid
-            .then(HandshakeSignatureValid::assertion)
-            .ok_or(CertificateError::BadSignature.into())
+
+        if is_valid {
+            Ok(HandshakeSignatureValid::assertion())
+        } else {
+            Err(CertificateError::BadSignature.into())
+        }
     }
 
     fn verify_tls13_signature(
@@ -69,7 +81,8 @@ impl ClientCertVerifier for AnyCertificate {
     }
 }
 
-/// A certificate's key. The parser of rustls refuses version 1, which `openssl x509 -req` creates.
+/// Extracts a certificate's public key. This doesn't use the parser of rustls, because that refuses
+/// certificates of X.509 version 1, which `openssl x509 -req` creates.
 fn public_key<'a>(certificate: &'a CertificateDer<'_>) -> Result<SubjectPublicKeyInfo<'a>, Error> {
     let (_, parsed) = x509_parser::parse_x509_certificate(certificate)
         .map_err(|_| CertificateError::BadEncoding)?;

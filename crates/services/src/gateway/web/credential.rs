@@ -1,40 +1,52 @@
-//! A certificate with its key, as servers store it and hand it to each other.
+//! The [`Credential`] behind automatic HTTPS: a certificate together with its private key.
+//!
+//! The certificate is one of two kinds. Either an ACME authority such as Let's Encrypt has issued
+//! it, or it is the *private root*, which the servers create themselves and which signs their
+//! certificates for browsers. `automatic_https` gets and stores credentials, and hands them to the
+//! other servers.
 
 use std::time::SystemTime;
 
 use chatty_net::pki::Validity;
 use serde::{Deserialize, Serialize};
 
-use super::tls::{certified, chain};
+use super::tls;
 
-/// A certificate from an ACME authority, or the private root. It has no `Debug`, so that its key
-/// cannot end up in a log.
+/// A certificate and its private key. The type doesn't implement `Debug`, so that the key cannot
+/// end up in a log.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Credential {
-    /// What it is for. Servers that need the same subject share one credential.
+    /// A text that says what the credential is for. It names the cluster, and for ACME also the
+    /// host and the authority. Servers that need the same subject share one credential.
     pub(super) subject: String,
-    /// When its key was first certified, in Unix milliseconds.
+    /// When the key was first certified, in Unix milliseconds. Adding names to a root doesn't
+    /// change this.
     pub(super) created_ms: u64,
-    /// The hosts that a root may certify besides those on private networks.
+    /// The hosts that a private root may certify besides those on private networks. The list is
+    /// empty for an ACME certificate.
     pub(super) names: Vec<String>,
     /// The certificate and its intermediates, in PEM.
     pub(super) chain: String,
-    /// Its private key, in PEM.
+    /// The certificate's private key, in PEM.
     pub(super) key: String,
 }
 
 impl Credential {
+    /// Returns the period in which the certificate is valid, or `None` if it can't be parsed.
     pub(super) fn validity(&self) -> Option<Validity> {
-        Validity::of(chain(&self.chain).ok()?.first()?).ok()
+        let certificates = tls::chain(&self.chain).ok()?;
+        Validity::of(certificates.first()?).ok()
     }
 
-    /// Whether it can be read, and the key belongs to the certificate.
+    /// Whether the chain and the key can be parsed, and the key belongs to the certificate.
     pub(super) fn is_intact(&self) -> bool {
-        chain(&self.chain).and_then(|chain| certified(chain, &self.key)).is_ok()
+        let Ok(certificates) = tls::chain(&self.chain) else { return false };
+        tls::certified(certificates, &self.key).is_ok()
     }
 }
 
-/// Whether less than a third of a certificate's lifetime is left.
+/// Whether a certificate is due for renewal, because at most a third of its lifetime is left.
 pub(super) fn is_due(validity: Validity, now: SystemTime) -> bool {
-    validity.remaining(now) <= validity.remaining(validity.not_before()) / 3
+    let lifetime = validity.remaining(validity.not_before());
+    validity.remaining(now) <= lifetime / 3
 }
