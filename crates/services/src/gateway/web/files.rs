@@ -1,14 +1,21 @@
 //! The routes under `/files/`, by which browsers upload and download attachments.
 //!
-//! A path starts with `/files/TICKET`, where the ticket grants access to one file's transfer. A
-//! file is uploaded in parts: its hashes, its thumbnail, and the numbered pieces of its content.
+//! A path contains a ticket, which is a signed permission to transfer one message's file. A file is
+//! uploaded in *parts*: the numbered *pieces* of its content, the list of their hashes, and a
+//! thumbnail if it has one.
+//!
+//! - `GET /files/TICKET` and `GET /files/TICKET/thumbnail` download the file or its thumbnail.
+//! - `PUT /files/TICKET/PART` uploads a part. `PART` is `hashes`, `thumbnail` or a piece's number.
+//! - `GET /files/TICKET/status` says which parts are missing, and how far the file is replicated.
 //!
 //! The web app keeps the user's token in the same origin, so nothing served here may run as a page.
 //!
+//! The child modules are:
+//!
 //! - `download`: streaming a file or its thumbnail
-//! - `headers`: ranges, validators and file names
+//! - `headers`: ranges, cache validation and file names
 //! - `image`: profile photos and custom emoji, under `/images/`
-//! - `limit`: how many requests hold parts in memory
+//! - `limit`: how many requests may hold parts in memory
 
 mod download;
 mod headers;
@@ -45,21 +52,24 @@ pub(super) use limit::{RequestLimiter, RequestPermit};
 
 /// What the paths of these routes start with.
 pub(super) const PREFIX: &str = "/files/";
-/// A file that is opened as a document gets an origin of its own, and can't run or load anything.
+/// The Content Security Policy of these routes. With it, a file that is opened as a document gets
+/// an origin of its own, and can't run or load anything.
 pub(super) const POLICY: &str = "sandbox; default-src 'none'";
 /// How long an upload may send nothing.
 const STALL_LIMIT: Duration = Duration::from_secs(30);
-/// How long the body of a refused upload is read.
+/// For how long the rest of a refused upload is read and discarded.
 const DISCARD_LIMIT: Duration = Duration::from_secs(5);
 
 /// A response whose body may be streamed.
 pub(super) type StreamedResponse = Response<UnsyncBoxBody<Bytes, io::Error>>;
 
-/// Converts a response that is in memory.
+/// Converts a response whose body is in memory to a [`StreamedResponse`].
 pub(super) fn streamed(response: HttpResponse) -> StreamedResponse {
+    // Such a body can't fail, so the empty `match` only changes the type of its error.
     response.map(|body| body.map_err(|never| match never {}).boxed_unsync())
 }
 
+/// What a request under [`PREFIX`] asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Route {
     Download(Content),
@@ -68,15 +78,19 @@ enum Route {
 }
 
 impl Route {
-    /// Returns the ticket and the route.
+    /// Returns the ticket in a path and the request's route, or `None` if there is no such route.
     fn parse<'a>(method: &Method, path: &'a str) -> Option<(&'a str, Self)> {
         let path = path.strip_prefix(PREFIX)?;
         let (ticket, rest) = match path.split_once('/') {
             Some((ticket, rest)) => (ticket, Some(rest)),
             None => (path, None),
         };
+        if method == Method::PUT {
+            let part = parse_part(rest?)?;
+            return Some((ticket, Self::Upload(part)));
+        }
+
         let route = match rest {
-            _ if method == Method::PUT => Self::Upload(parse_part(rest?)?),
             None => Self::Download(Content::File),
             Some("thumbnail") => Self::Download(Content::Thumbnail),
             Some("status") => Self::Status,
@@ -118,7 +132,8 @@ fn invalid(reason: impl Into<String>) -> TransferRefusal {
 }
 
 impl WebGateway {
-    /// Responds to a request for a file or an image.
+    /// Responds to a request for a file or an image. `admission` is the result of checking the
+    /// request's `Host` and `Origin` headers.
     pub(super) async fn respond_with_file(
         &self,
         request: Request<Incoming>,
@@ -136,24 +151,27 @@ impl WebGateway {
             Ok(response) => response,
             Err(refusal) => {
                 // Unread data would reset the connection, and the browser would not see the reason.
-                let _ = timeout(DISCARD_LIMIT, read_body(&mut body, PIECE_BYTES, |_| {})).await;
+                let discarding = read_body(&mut body, PIECE_BYTES, |_data| {});
+                let _ = timeout(DISCARD_LIMIT, discarding).await;
                 streamed(refusal_response(&refusal))
             }
         };
+
+        // Let the web app read the response even if it was loaded from another server (CORS).
         if let Some(origin) = admission.ok().and_then(|admitted| admitted.origin) {
             response.headers_mut().insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin);
             let exposed = "accept-ranges, content-disposition, content-range, etag";
             set_header(&mut response, ACCESS_CONTROL_EXPOSE_HEADERS, exposed);
         }
 
-        // This is needed even if the request has no `Origin`. Otherwise a script would get the
-        // response that was cached for an image, which lacks the CORS headers.
+        // `Vary` is needed even if the request has no `Origin`. Otherwise a script would get the
+        // response that was cached for an `<img>` element, which lacks the CORS headers.
         set_header(&mut response, VARY, "origin");
         add_security_headers(&mut response, HeaderValue::from_static(POLICY));
         response
     }
 
-    /// Admits a request that holds parts of a file in memory.
+    /// Waits for a permit to hold parts of a file in memory. Fails if the server stays too busy.
     pub(super) async fn admit_file_request(
         &self,
         from: IpAddr,
@@ -161,7 +179,8 @@ impl WebGateway {
         self.0.file_requests.admit(self.client_address(from)).await
     }
 
-    /// Responds with the file of a ticket that is not in the request's path.
+    /// Responds with the file that `ticket` is for. This is for the HTTP API, whose paths contain
+    /// no ticket.
     pub(super) async fn download_file(
         &self,
         ticket: &str,
@@ -174,6 +193,7 @@ impl WebGateway {
         Download { transfer, content: Content::File, permit, deadline }.respond(request).await
     }
 
+    /// Handles a request that has passed the checks of its `Host` and `Origin`.
     async fn route_file(
         &self,
         request: &Parts,
@@ -193,17 +213,19 @@ impl WebGateway {
 
         let (ticket, route) = Route::parse(&request.method, request.uri.path())
             .ok_or_else(|| invalid("a file has no such path; check that the link is complete"))?;
+
+        // This verifies the ticket, and opens its file for reading and writing.
         let transfer = self.0.transfers.files().transfer(ticket).await?;
         deadline.extend();
 
         let from =
             origin::client_address(caller.from, &request.headers, &self.0.web.trusted_proxies);
-        let admit = || self.admit_file_request(from);
         match route {
             Route::Download(content) => {
-                let permit = admit().await?;
+                let permit = self.admit_file_request(from).await?;
                 Download { transfer, content, permit, deadline }.respond(request).await
             }
+            // With `?wait`, the response is held back briefly while the file is being replicated.
             Route::Status if has_flag(request, "wait") => {
                 Ok(status_response(transfer.poll().await?))
             }
@@ -212,7 +234,7 @@ impl WebGateway {
                 let len = transfer.attachment().part_len(part);
                 let len = len.ok_or_else(|| invalid("the file has no such part"))?;
 
-                let _permit = admit().await?;
+                let _permit = self.admit_file_request(from).await?;
                 let mut bytes = Vec::with_capacity(len);
                 read_body(body, len, |data| bytes.extend_from_slice(data)).await?;
                 if bytes.len() < len {
@@ -230,22 +252,24 @@ fn wrong_length(len: usize) -> TransferRefusal {
     invalid(format!("this part of the file must have exactly {len} bytes"))
 }
 
-/// Passes a body of at most `max` bytes to `sink`.
+/// Reads a request's body, and passes each chunk to `sink`. Fails if the body has more than
+/// `bytes_max` bytes, stalls or breaks off.
 async fn read_body(
     body: &mut Incoming,
-    max: usize,
+    bytes_max: usize,
     mut sink: impl FnMut(&[u8]),
 ) -> Result<(), TransferRefusal> {
     let interrupted =
         || TransferRefusal::new(RefusalCode::Unavailable, "the upload was interrupted");
-    if body.size_hint().lower() > max as u64 {
-        return Err(wrong_length(max));
+    if body.size_hint().lower() > bytes_max as u64 {
+        return Err(wrong_length(bytes_max));
     }
 
-    let mut left = max;
+    let mut bytes_left = bytes_max;
     while let Some(frame) = timeout(STALL_LIMIT, body.frame()).await.map_err(|_| interrupted())? {
+        // A frame that holds trailers instead of data counts as empty.
         let data = frame.map_err(|_| interrupted())?.into_data().unwrap_or_default();
-        left = left.checked_sub(data.len()).ok_or_else(|| wrong_length(max))?;
+        bytes_left = bytes_left.checked_sub(data.len()).ok_or_else(|| wrong_length(bytes_max))?;
         sink(&data);
     }
     Ok(())
@@ -267,11 +291,14 @@ fn methods_response(method: &Method) -> HttpResponse {
     response
 }
 
+/// Builds the JSON response of the route `status`.
 fn status_response(status: TransferStatus) -> StreamedResponse {
     #[derive(Serialize)]
     struct Body {
+        /// The names of the parts that this server lacks.
         missing: Vec<String>,
         state: &'static str,
+        /// How many reachable servers have the whole file.
         replicas: u16,
     }
 
@@ -286,6 +313,7 @@ fn status_response(status: TransferStatus) -> StreamedResponse {
     streamed(json(serde_json::to_vec(&body).unwrap_or_default()))
 }
 
+/// Builds the JSON response for a refused request, with a matching HTTP status.
 fn refusal_response(refusal: &TransferRefusal) -> HttpResponse {
     let (code, status) = match refusal.code {
         RefusalCode::Forbidden => ("forbidden", StatusCode::FORBIDDEN),
@@ -315,7 +343,7 @@ mod tests {
         assert_eq!(["/files/ab/", "/files/ab/0", "/files/ab/page.html"].map(get), [None; 3]);
 
         let put = |rest: &str| {
-            Route::parse(&Method::PUT, &format!("/files/ab{rest}")).map(|route| route.1)
+            Route::parse(&Method::PUT, &format!("/files/ab{rest}")).map(|(_, route)| route)
         };
         for part in [Part::Hashes, Part::Thumbnail, Part::Piece(0), Part::Piece(u32::MAX)] {
             assert_eq!(put(&format!("/{}", part_name(part))), Some(Route::Upload(part)));
