@@ -1,5 +1,10 @@
-//! The embedded files of the web app, their caching and security headers, and helpers for building
-//! responses.
+//! Serves the web app's files, and has the helpers with which all routes build HTTP responses.
+//!
+//! The files are embedded in the server's program, and [`Assets`] serves them from memory. A file
+//! can come with compressed versions, such as `a.js.br` for `a.js`. Browsers may cache a file for a
+//! year if its name contains a hash of its contents, and must revalidate any other file.
+//!
+//! This module also writes the security headers, including the web app's Content Security Policy.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -15,10 +20,10 @@ use hyper::header::{
 };
 use hyper::{HeaderMap, Response, StatusCode};
 
-/// An HTTP response.
+/// An HTTP response whose body is in memory.
 pub(super) type HttpResponse = Response<Full<Bytes>>;
 
-/// A file's path in the web app, and its contents.
+/// A file's name, such as `index.html`, and its contents.
 type File = (&'static str, &'static [u8]);
 
 /// The files that the program embeds.
@@ -28,15 +33,18 @@ pub type WebFiles = &'static [File];
 /// it to try a freshly built web app without rebuilding the server.
 const OVERRIDE_VARIABLE: &str = "CHATTY_PAGE";
 
-/// The suffixes and encodings of precompressed files, best first.
+/// The kinds of compressed versions, best first: the suffix of the file's name, and the name of the
+/// encoding in HTTP headers.
 static ENCODINGS: [(&str, &str); 2] = [(".br", "br"), (".gz", "gzip")];
 
 /// The web app's files.
 #[derive(Debug)]
 pub(super) struct Assets {
+    /// The files by name. A compressed version has an entry of its own.
     files: BTreeMap<String, Contents>,
 }
 
+/// The contents of one file.
 #[derive(Debug)]
 struct Contents {
     bytes: Bytes,
@@ -47,10 +55,13 @@ struct Contents {
 impl Assets {
     /// Uses the embedded files, unless [`OVERRIDE_VARIABLE`] names a folder.
     pub(super) fn new(embedded: WebFiles) -> Self {
-        let to_owned = |&(name, bytes): &File| (name.to_owned(), Bytes::from_static(bytes));
-        let files = match env::var_os(OVERRIDE_VARIABLE).filter(|folder| !folder.is_empty()) {
-            None => embedded.iter().map(to_owned).collect(),
-            Some(folder) => read(Path::new(&folder)).unwrap_or_else(|error| {
+        let override_folder = env::var_os(OVERRIDE_VARIABLE).filter(|folder| !folder.is_empty());
+        let files = match override_folder {
+            None => embedded
+                .iter()
+                .map(|&(name, bytes)| (name.to_owned(), Bytes::from_static(bytes)))
+                .collect(),
+            Some(folder) => read_folder(Path::new(&folder)).unwrap_or_else(|error| {
                 tracing::error!(
                     "{OVERRIDE_VARIABLE} is not a readable web app folder: {}: {error}",
                     folder.display()
@@ -59,14 +70,14 @@ impl Assets {
             }),
         };
 
-        let contents = |(name, bytes): (String, Bytes)| {
+        let with_tag = |(name, bytes): (String, Bytes)| {
             let tag = format!("\"{}\"", blake3::hash(&bytes).to_hex());
             (name, Contents { bytes, tag })
         };
-        Self { files: files.into_iter().map(contents).collect() }
+        Self { files: files.into_iter().map(with_tag).collect() }
     }
 
-    /// Serves a file. `/` and `/live` are the two HTML documents.
+    /// Responds to a request for the file at `path`. Returns `None` if there is no such file.
     pub(super) fn file(&self, path: &str, request_headers: &HeaderMap) -> Option<HttpResponse> {
         let name = match path {
             "/" => "index.html",
@@ -77,31 +88,33 @@ impl Assets {
         let (contents, encoding) = self.best_encoding(name, request_headers)?;
         let cached_tags = request_headers.get(IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
         let is_cached = cached_tags.is_some_and(|tags| tags.contains(&contents.tag));
-        let mut answer = if is_cached {
+        let mut response = if is_cached {
             empty(StatusCode::NOT_MODIFIED)
         } else {
-            let mut answer = Response::new(Full::new(contents.bytes.clone()));
-            set_header(&mut answer, CONTENT_TYPE, content_type(name));
+            let mut response = Response::new(Full::new(contents.bytes.clone()));
+            set_header(&mut response, CONTENT_TYPE, content_type(name));
             if let Some(encoding) = encoding {
-                set_header(&mut answer, CONTENT_ENCODING, encoding);
+                set_header(&mut response, CONTENT_ENCODING, encoding);
             }
-            answer
+            response
         };
 
         if let Ok(tag) = HeaderValue::from_str(&contents.tag) {
-            answer.headers_mut().insert(ETAG, tag);
+            response.headers_mut().insert(ETAG, tag);
         }
 
-        set_header(&mut answer, VARY, "accept-encoding");
+        set_header(&mut response, VARY, "accept-encoding");
         if has_content_hash(name) {
-            set_header(&mut answer, CACHE_CONTROL, "max-age=31536000, immutable");
-            // Some are loaded on demand, when the server that served the page may be down.
-            set_header(&mut answer, ACCESS_CONTROL_ALLOW_ORIGIN, "*");
+            // Other contents would have another name, so the file can be cached for a year.
+            set_header(&mut response, CACHE_CONTROL, "max-age=31536000, immutable");
+            // The web app loads some of these files on demand. If its own server is down by then,
+            // it must be able to load them from another server.
+            set_header(&mut response, ACCESS_CONTROL_ALLOW_ORIGIN, "*");
         } else {
             // Revalidate, so that a server upgrade updates the web app.
-            set_header(&mut answer, CACHE_CONTROL, "no-cache");
+            set_header(&mut response, CACHE_CONTROL, "no-cache");
         }
-        Some(answer)
+        Some(response)
     }
 
     /// Finds the best version of a file that the browser accepts, and returns it with its encoding.
@@ -124,7 +137,8 @@ impl Assets {
     }
 }
 
-/// Whether the name is like `machine-088b6fff.wasm` or `index-LW465AFC.js`.
+/// Whether a file's name ends with a hash of its contents before the extension, as in
+/// `machine-088b6fff.wasm` or `index-LW465AFC.js`.
 fn has_content_hash(name: &str) -> bool {
     let Some((stem, _)) = name.split_once('.') else { return false };
     let Some((_, hash)) = stem.rsplit_once('-') else { return false };
@@ -132,77 +146,79 @@ fn has_content_hash(name: &str) -> bool {
         && hash.bytes().all(|byte| byte.is_ascii_hexdigit() || byte.is_ascii_uppercase())
 }
 
-/// Adds the headers that every response carries.
-pub(super) fn add_security_headers<B>(answer: &mut Response<B>, policy: HeaderValue) {
-    answer.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
-    set_header(answer, X_CONTENT_TYPE_OPTIONS, "nosniff");
-    set_header(answer, REFERRER_POLICY, "no-referrer");
+/// Adds the security headers that every response carries. `policy` is the Content Security Policy.
+pub(super) fn add_security_headers<B>(response: &mut Response<B>, policy: HeaderValue) {
+    response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
+    set_header(response, X_CONTENT_TYPE_OPTIONS, "nosniff");
+    set_header(response, REFERRER_POLICY, "no-referrer");
 }
 
 /// Reads the web app's files from a folder.
-fn read(folder: &Path) -> io::Result<Vec<(String, Bytes)>> {
+fn read_folder(folder: &Path) -> io::Result<Vec<(String, Bytes)>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
-        let name = entry.file_name().into_string().map_err(unreadable)?;
+        let name = entry.file_name().into_string().map_err(invalid_name_error)?;
         let bytes = fs::read(entry.path())?;
         files.push((name, Bytes::from(bytes)));
     }
     Ok(files)
 }
 
-fn unreadable(name: OsString) -> io::Error {
+fn invalid_name_error(name: OsString) -> io::Error {
     io::Error::other(format!("{} is not a valid UTF-8 file name", name.display()))
 }
 
-/// A plain text response.
+/// Builds a plain text response that is not cached.
 pub(super) fn plain_text(status: StatusCode, text: impl Into<String>) -> HttpResponse {
     response(status, "text/plain; charset=utf-8", text.into())
 }
 
-/// A JSON response.
+/// Builds a successful JSON response that is not cached.
 pub(super) fn json(text: impl Into<Bytes>) -> HttpResponse {
     response(StatusCode::OK, "application/json", text)
 }
 
-/// A response that is not cached.
+/// Builds a response that is not cached.
 pub(super) fn response(
     status: StatusCode,
-    kind: &'static str,
+    media_type: &'static str,
     body: impl Into<Bytes>,
 ) -> HttpResponse {
-    let mut answer = Response::new(Full::new(body.into()));
-    *answer.status_mut() = status;
-    set_header(&mut answer, CONTENT_TYPE, kind);
-    set_header(&mut answer, CACHE_CONTROL, "no-store");
-    answer
+    let mut response = Response::new(Full::new(body.into()));
+    *response.status_mut() = status;
+    set_header(&mut response, CONTENT_TYPE, media_type);
+    set_header(&mut response, CACHE_CONTROL, "no-store");
+    response
 }
 
-/// A response without a body.
+/// Builds a response without a body.
 pub(super) fn empty(status: StatusCode) -> HttpResponse {
-    let mut answer = Response::new(Full::default());
-    *answer.status_mut() = status;
-    answer
+    let mut response = Response::new(Full::default());
+    *response.status_mut() = status;
+    response
 }
 
 /// Sets a header of a response to a constant value.
-pub(super) fn set_header<B>(answer: &mut Response<B>, name: HeaderName, value: &'static str) {
-    answer.headers_mut().insert(name, HeaderValue::from_static(value));
+pub(super) fn set_header<B>(response: &mut Response<B>, name: HeaderName, value: &'static str) {
+    response.headers_mut().insert(name, HeaderValue::from_static(value));
 }
 
-/// The Content Security Policy: load code only from this server, and connect to and show files from
-/// only the cluster's servers. Previews of files that are being uploaded are `blob:` URLs.
+/// Builds the web app's Content Security Policy. `origins` are those of the cluster's servers.
 ///
-/// `pages` holds the web origins of the cluster's servers.
-pub(super) fn policy(pages: &[String]) -> HeaderValue {
-    let pages: Vec<_> = pages.iter().map(|page| policy_source(page)).collect();
+/// The web app may load code only from this server. It may connect to any of the cluster's servers,
+/// and show images and media from them. `blob:` URLs are allowed for the previews of files that are
+/// being uploaded.
+pub(super) fn policy(origins: &[String]) -> HeaderValue {
+    let sources: Vec<_> = origins.iter().map(|origin| policy_source(origin)).collect();
     let mut connect = String::from("'self'");
-    for page in &pages {
+    for source in &sources {
         // Also allow WebSockets: `http` becomes `ws`, and `https` becomes `wss`.
-        connect.push_str(&format!(" {page} {}", page.replacen("http", "ws", 1)));
+        connect.push_str(&format!(" {source} {}", source.replacen("http", "ws", 1)));
     }
 
-    let servers: String = pages.iter().flat_map(|page| [" ", page.as_str()]).collect();
+    // All the sources, each preceded by a space.
+    let servers: String = sources.iter().flat_map(|source| [" ", source.as_str()]).collect();
     let policy = format!(
         "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; \
          img-src 'self' data: blob:{servers}; media-src 'self' blob:{servers}; \
@@ -215,7 +231,7 @@ pub(super) fn policy(pages: &[String]) -> HeaderValue {
 }
 
 /// Writes an origin as a source for the Content Security Policy. A policy can't name an IPv6
-/// address, so for one of those, any host is allowed on its port.
+/// address, so such an address becomes a wildcard: `https://[fd00::1]:8443` gives `https://*:8443`.
 fn policy_source(origin: &str) -> String {
     if let Some((scheme, _)) = origin.split_once('[')
         && let Some((_, port)) = origin.split_once(']')
@@ -232,6 +248,7 @@ fn accepts_encoding(request_headers: &HeaderMap, encoding: &str) -> bool {
     entries.any(|entry| entry.split(';').next().is_some_and(|name| name.trim() == encoding))
 }
 
+/// Returns the media type of a file, according to the extension of its name.
 fn content_type(name: &str) -> &'static str {
     match name.rsplit_once('.').map_or("", |(_, extension)| extension) {
         "html" => "text/html; charset=utf-8",
@@ -259,8 +276,8 @@ mod tests {
         given.iter().map(header).collect()
     }
 
-    /// Assets with these paths and contents.
-    fn pages(files: &[File]) -> Assets {
+    /// Builds assets from these files. Each file's `ETag` is its name in quotes.
+    fn assets_of(files: &[File]) -> Assets {
         let contents = |&(name, bytes): &File| {
             let bytes = Bytes::from_static(bytes);
             let tag = format!("\"{name}\"");
@@ -271,11 +288,11 @@ mod tests {
 
     #[test]
     fn only_embedded_files_are_served() {
-        let pages = Assets::new(&[("index.html", b"a page")]);
-        let page = pages.file("/", &headers_of(&[])).unwrap();
+        let assets = Assets::new(&[("index.html", b"a page")]);
+        let page = assets.file("/", &headers_of(&[])).unwrap();
         assert_eq!(page.headers()[CONTENT_TYPE], "text/html; charset=utf-8");
         for path in ["", "/../Cargo.toml", "//etc/passwd", "/index.html/", "/nothing"] {
-            assert!(pages.file(path, &headers_of(&[])).is_none(), "{path}");
+            assert!(assets.file(path, &headers_of(&[])).is_none(), "{path}");
         }
     }
 
@@ -284,19 +301,19 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("index.html"), "a page").unwrap();
         let page = [("index.html".to_owned(), Bytes::from_static(b"a page"))];
-        assert_eq!(read(folder.path()).unwrap(), page);
-        assert!(read(&folder.path().join("none")).is_err());
+        assert_eq!(read_folder(folder.path()).unwrap(), page);
+        assert!(read_folder(&folder.path().join("none")).is_err());
     }
 
     #[test]
     fn smallest_accepted_encoding_is_served_and_cached() {
-        let pages = pages(&[("a.js", b"long"), ("a.js.br", b"b"), ("a.js.gz", b"gz")]);
-        let get = |encodings, known| {
+        let assets = assets_of(&[("a.js", b"long"), ("a.js.br", b"b"), ("a.js.gz", b"gz")]);
+        let get = |encodings, cached_tag| {
             let request_headers =
-                headers_of(&[(ACCEPT_ENCODING, encodings), (IF_NONE_MATCH, known)]);
-            let answer = pages.file("/a.js", &request_headers).unwrap();
-            let encoding = answer.headers().get(CONTENT_ENCODING).cloned();
-            (answer.status().as_u16(), encoding.map(|name| name.to_str().unwrap().to_owned()))
+                headers_of(&[(ACCEPT_ENCODING, encodings), (IF_NONE_MATCH, cached_tag)]);
+            let response = assets.file("/a.js", &request_headers).unwrap();
+            let encoding = response.headers().get(CONTENT_ENCODING).cloned();
+            (response.status().as_u16(), encoding.map(|name| name.to_str().unwrap().to_owned()))
         };
         assert_eq!(get("gzip, deflate, br;q=1", ""), (200, Some("br".into())));
         assert_eq!(get("gzip", ""), (200, Some("gzip".into())));
@@ -307,8 +324,8 @@ mod tests {
 
     #[test]
     fn policy_allows_only_the_cluster() {
-        let pages = ["https://one.example".to_owned(), "http://127.0.0.1:7401".to_owned()];
-        let policy = policy(&pages);
+        let origins = ["https://one.example".to_owned(), "http://127.0.0.1:7401".to_owned()];
+        let policy = policy(&origins);
         let policy = policy.to_str().unwrap();
         let connect = "connect-src 'self' https://one.example wss://one.example \
                        http://127.0.0.1:7401 ws://127.0.0.1:7401;";

@@ -1,5 +1,8 @@
-//! The data of the `/live` dashboard: the same status as `chatty status`, requested from each
-//! server as an ordinary client.
+//! Collects the data for the `/live` dashboard, which fetches it from `/live.json`.
+//!
+//! The data is a report on every server of the cluster, the same that `chatty status` shows. To
+//! make it, this server connects to each server over QUIC, as an ordinary client would, and
+//! requests its status. The report is cached for a moment.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -15,29 +18,37 @@ use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-/// A server has this long to answer.
+/// How long to wait for one server's status.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(1500);
-/// How long a result is cached, so that many viewers cost no more than one.
+/// How long a report is cached, so that many viewers cost no more than one.
 const CACHE_FOR: Duration = Duration::from_millis(900);
 
-/// Queries the servers. Clones share the cache.
+/// Makes the reports on the cluster. Clones share the cache.
 #[derive(Clone)]
 pub(super) struct Dashboard {
+    /// Provides the current list of servers.
     cluster: ClusterWatch,
+    /// Which certificates to accept from the servers.
     trust: Trust,
     state: Arc<Mutex<State>>,
 }
 
+/// What is kept from one report to the next.
 #[derive(Default)]
 struct State {
-    /// Created on first use.
+    /// The QUIC endpoint from which the servers are dialled. It is created on first use.
     endpoint: Option<Endpoint>,
-    /// The last report, and when it was made.
-    cached: Option<(Instant, Bytes)>,
+    cached: Option<CachedReport>,
+}
+
+/// The latest report.
+struct CachedReport {
+    made_at: Instant,
+    json: Bytes,
 }
 
 impl Dashboard {
-    /// Queries the cluster's current servers, whose certificates the given authority signed.
+    /// Creates a dashboard that trusts the servers whose certificates `authority` has signed.
     ///
     /// # Errors
     /// See [`Trust::pinned`].
@@ -49,17 +60,18 @@ impl Dashboard {
         Ok(Self { cluster, trust, state: Arc::default() })
     }
 
-    /// Lists all servers as JSON, in the cluster's order.
+    /// Returns a JSON array with a [`ServerReport`] for each server, in the order of the cluster's
+    /// member list.
     ///
     /// # Errors
     /// If a socket cannot be opened.
     pub(super) async fn report(&self) -> Result<Bytes, String> {
         // Concurrent requests wait here and share the result.
         let mut state = self.state.lock().await;
-        if let Some((at, report)) = &state.cached
-            && at.elapsed() < CACHE_FOR
+        if let Some(cached) = &state.cached
+            && cached.made_at.elapsed() < CACHE_FOR
         {
-            return Ok(report.clone());
+            return Ok(cached.json.clone());
         }
 
         let endpoint = match state.endpoint.clone() {
@@ -70,6 +82,14 @@ impl Dashboard {
             }
         };
 
+        let servers = self.query_all(&endpoint).await;
+        let json = Bytes::from(serde_json::to_vec(&servers).map_err(|error| error.to_string())?);
+        state.cached = Some(CachedReport { made_at: Instant::now(), json: json.clone() });
+        Ok(json)
+    }
+
+    /// Queries all servers at the same time.
+    async fn query_all(&self, endpoint: &Endpoint) -> Vec<ServerReport> {
         let mut requests = JoinSet::new();
         let members = self.cluster.borrow().members.all.clone();
         for (index, server) in members.into_iter().enumerate() {
@@ -78,32 +98,35 @@ impl Dashboard {
             requests.spawn(async move { (index, query(&endpoint, &trust, server).await) });
         }
 
-        let mut servers: Vec<(usize, ServerReport)> = requests.join_all().await;
-        servers.sort_by_key(|(index, _)| *index);
-        let servers: Vec<ServerReport> = servers.into_iter().map(|(_, server)| server).collect();
-
-        let report = Bytes::from(serde_json::to_vec(&servers).map_err(|error| error.to_string())?);
-        state.cached = Some((Instant::now(), report.clone()));
-        Ok(report)
+        // The requests finish in any order, so restore that of the member list.
+        let mut reports: Vec<(usize, ServerReport)> = requests.join_all().await;
+        reports.sort_by_key(|(index, _)| *index);
+        reports.into_iter().map(|(_, report)| report).collect()
     }
 }
 
 /// Reports on one server. If it fails to answer, the report has the error.
 async fn query(endpoint: &Endpoint, trust: &Trust, server: ServerAddr) -> ServerReport {
-    let answer = tokio::time::timeout(STATUS_TIMEOUT, status(endpoint, trust, &server.addr)).await;
+    let answer =
+        tokio::time::timeout(STATUS_TIMEOUT, request_status(endpoint, trust, &server.addr)).await;
     let answer = answer.unwrap_or_else(|_| Err(format!("no answer in {STATUS_TIMEOUT:?}")));
     let now_ms = unix_ms(SystemTime::now());
     ServerReport::of(server.name.to_string(), server.addr, answer, now_ms)
 }
 
 /// Connects to a server and requests its status.
-async fn status(endpoint: &Endpoint, trust: &Trust, address: &str) -> Result<Status, String> {
+async fn request_status(
+    endpoint: &Endpoint,
+    trust: &Trust,
+    address: &str,
+) -> Result<Status, String> {
     let dialled = endpoint.dial_name(address, trust, STATUS_TIMEOUT).await;
     let (_, connection) = dialled.map_err(|error| error.to_string())?;
     let (send, receive) = connection.open_bi().await.map_err(|error| error.to_string())?;
     let mut writer = FrameWriter::new(send);
     let mut reader = FrameReader::new(receive);
 
+    // This is the connection's only request, so its ID doesn't matter.
     let request = Request::Status(Plain { request: RequestId(1) });
     let mut body = Vec::new();
     request.encode_body(&mut body);
@@ -120,12 +143,13 @@ async fn status(endpoint: &Endpoint, trust: &Trust, address: &str) -> Result<Sta
             Ok(Item::Status(mut status)) => {
                 rooms.append(&mut status.rooms);
                 if !status.more {
+                    // Close with error code 0 and no reason.
                     connection.close(0_u32.into(), b"");
                     return Ok(Status { rooms, ..status });
                 }
             }
             Ok(Item::Refused(refused)) => return Err(refused.reason),
-            // For example, an item from a newer version.
+            // Skip any other item. One that can't be decoded may be from a newer version.
             Ok(_) | Err(_) => {}
         }
     }

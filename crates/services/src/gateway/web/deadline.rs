@@ -1,4 +1,11 @@
-//! The lifetime of an HTTP connection, which each request and each piece of a file extend.
+//! Limits how long an HTTP connection stays open.
+//!
+//! Each connection has a [`Deadline`], and is closed when that passes. The handlers of the
+//! connection push the deadline back: with [`Deadline::renew`] for each request, and with
+//! [`Deadline::extend`] for each piece of a file that is uploaded or downloaded.
+//!
+//! The first `extend` also moves the connection to the threads that are reserved for file
+//! transfers, so that encrypting a large file doesn't delay chat messages.
 
 use std::time::Duration;
 
@@ -7,34 +14,40 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 /// The time for a request: enough to load the whole web app at 1 KB/s.
-pub(super) const CONNECTION_LIMIT: Duration = Duration::from_mins(5);
+const REQUEST_LIMIT: Duration = Duration::from_mins(5);
 /// The time for each piece of a file, at the same speed.
 const PIECE_LIMIT: Duration = Duration::from_mins(10);
 
-/// When a connection is closed. Clones share it.
+/// The time at which a connection is closed. Clones share the same time.
+///
+/// The watch channel notifies [`Self::run`] only when the connection transfers a file, not on every
+/// change of the time.
 #[derive(Clone)]
 pub(super) struct Deadline(watch::Sender<Instant>);
 
 impl Deadline {
+    /// Creates a deadline that is `limit` from now.
     pub(super) fn after(limit: Duration) -> Self {
         Self(watch::Sender::new(Instant::now() + limit))
     }
 
-    /// Allows [`CONNECTION_LIMIT`] from now on, without moving the connection to other threads.
+    /// Allows at least [`REQUEST_LIMIT`] from now on, for a new request.
     pub(super) fn renew(&self) {
         self.0.send_if_modified(|deadline| {
-            *deadline = (*deadline).max(Instant::now() + CONNECTION_LIMIT);
+            *deadline = (*deadline).max(Instant::now() + REQUEST_LIMIT);
+            // Don't notify `run`, which would move the connection to the transfer threads.
             false
         });
     }
 
-    /// Allows time for one more piece of a file.
+    /// Allows [`PIECE_LIMIT`] from now on, for one more piece of a file. This also makes
+    /// [`Self::run`] move the connection to the transfer threads.
     pub(super) fn extend(&self) {
         self.0.send_replace(Instant::now() + PIECE_LIMIT);
     }
 
-    /// Runs a connection until it ends or the deadline passes. Once it transfers a file, it moves to
-    /// the threads of `transfers`, so that its encryption doesn't delay messages.
+    /// Runs a connection until it ends or the deadline passes. It runs in the caller's task at
+    /// first, and on the runtime `transfers` after the first [`Self::extend`].
     pub(super) async fn run(self, connection: impl Future + Send + 'static, transfers: &Handle) {
         let mut connection = Box::pin(connection);
         let mut extended = self.0.subscribe();
@@ -55,6 +68,7 @@ impl Deadline {
         let _ = moved.await;
     }
 
+    /// Waits until the deadline has passed, however often it is pushed back meanwhile.
     async fn passed(&self) {
         loop {
             let deadline = *self.0.borrow();
@@ -80,29 +94,29 @@ mod tests {
         let (finish, finished) = oneshot::channel();
         deadline.clone().run(future::pending::<()>(), &Handle::current()).await;
         deadline.renew();
-        let stream = async move {
+        let connection = async move {
             tokio::task::yield_now().await;
             finish.send(())
         };
-        deadline.run(stream, &Handle::current()).await;
+        deadline.run(connection, &Handle::current()).await;
         assert_eq!(finished.await, Ok(()));
     }
 
     #[tokio::test]
     async fn transfer_extends_the_deadline_and_changes_threads() {
-        let mut transfers = tokio::runtime::Builder::new_multi_thread();
-        let transfers = transfers.worker_threads(1).enable_time().build().unwrap();
+        let mut builder = tokio::runtime::Builder::new_multi_thread();
+        let transfers = builder.worker_threads(1).enable_time().build().unwrap();
         let began = Instant::now();
-        let deadline = Deadline::after(CONNECTION_LIMIT);
-        let progress = deadline.clone();
+        let deadline = Deadline::after(REQUEST_LIMIT);
+        let shared_deadline = deadline.clone();
         let first_thread = thread::current().id();
         let (finish, finished) = oneshot::channel();
         let transfer = async move {
-            progress.extend();
+            shared_deadline.extend();
             while thread::current().id() == first_thread {
                 tokio::task::yield_now().await;
             }
-            finish.send(*progress.0.borrow())
+            finish.send(*shared_deadline.0.borrow())
         };
         deadline.run(transfer, transfers.handle()).await;
         transfers.shutdown_background();
@@ -119,13 +133,13 @@ mod tests {
                 let limit = Duration::from_millis(200);
                 let deadline = Deadline::after(limit);
                 let (finish, finished) = oneshot::channel();
-                let progress = deadline.clone();
-                let stream = async move {
-                    progress.renew();
+                let shared_deadline = deadline.clone();
+                let connection = async move {
+                    shared_deadline.renew();
                     tokio::time::sleep(2 * limit).await;
                     finish.send(())
                 };
-                deadline.run(stream, &Handle::current()).await;
+                deadline.run(connection, &Handle::current()).await;
                 assert_eq!(finished.await, Ok(()));
             }
 
@@ -135,13 +149,13 @@ mod tests {
                 let limit = Duration::from_millis(200);
                 Deadline::after(limit).run(future::pending::<()>(), &Handle::current()).await;
 
-                let mut transfers = tokio::runtime::Builder::new_multi_thread();
-                let transfers = transfers.worker_threads(1).enable_time().build().unwrap();
+                let mut builder = tokio::runtime::Builder::new_multi_thread();
+                let transfers = builder.worker_threads(1).enable_time().build().unwrap();
                 let deadline = Deadline::after(limit);
                 let (finish, finished) = oneshot::channel();
-                let progress = deadline.clone();
+                let shared_deadline = deadline.clone();
                 let transfer = async move {
-                    progress.extend();
+                    shared_deadline.extend();
                     tokio::time::sleep(2 * limit).await;
                     finish.send(thread::current().id())
                 };

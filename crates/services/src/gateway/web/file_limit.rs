@@ -1,28 +1,37 @@
-//! Raises the open file limit. Each TCP client needs a descriptor, and the default limit is 1024.
+//! Raises the process's limit on open files when the TCP listeners start. Each TCP client needs a
+//! file descriptor, and the usual limit of 1024 is too low for a busy server.
+//!
+//! A process can raise its soft limit by itself, but only up to its hard limit.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// File descriptors for the database, the links and the log.
-const OTHERS: u64 = 1024;
+/// The file descriptors for everything but clients: the database, the links to other servers and
+/// the log.
+const RESERVED_DESCRIPTORS: u64 = 1024;
 
-/// Raises the limit to fit this many clients, and logs a warning if the system does not allow that.
+/// Raises the soft limit so that `clients` descriptors are available for clients. Logs a warning if
+/// the system does not allow that many.
 pub(super) fn raise(clients: usize) {
-    let wanted = u64::try_from(clients).unwrap_or(u64::MAX).saturating_add(OTHERS);
-    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-    if current.is_none_or(|current| current >= wanted) {
+    let wanted = u64::try_from(clients).unwrap_or(u64::MAX).saturating_add(RESERVED_DESCRIPTORS);
+
+    // For both limits, `None` means unlimited.
+    let Rlimit { current: soft_limit, maximum: hard_limit } = getrlimit(Resource::Nofile);
+    let Some(soft_limit) = soft_limit else { return };
+    if soft_limit >= wanted {
         return;
     }
 
-    let most = maximum.map_or(wanted, |maximum| maximum.min(wanted));
-    let allowed = match setrlimit(Resource::Nofile, Rlimit { current: Some(most), maximum }) {
-        Ok(()) => most,
-        Err(_) => current.unwrap_or(most),
+    let attainable = hard_limit.map_or(wanted, |hard_limit| hard_limit.min(wanted));
+    let raised = Rlimit { current: Some(attainable), maximum: hard_limit };
+    let allowed = match setrlimit(Resource::Nofile, raised) {
+        Ok(()) => attainable,
+        Err(_) => soft_limit,
     };
     if allowed < wanted {
         tracing::warn!(
-            "the limit of {allowed} open files allows only {} web clients, fewer than `sessions`; set \
-             LimitNOFILE={wanted} in the systemd unit",
-            allowed.saturating_sub(OTHERS)
+            "the limit of {allowed} open files allows only {} web clients, fewer than \
+             `sessions`; set LimitNOFILE={wanted} in the systemd unit",
+            allowed.saturating_sub(RESERVED_DESCRIPTORS)
         );
     }
 }
@@ -33,26 +42,28 @@ mod tests {
 
     use super::*;
 
-    const IS_CHILD: &str = "CHATTY_TEST_FILE_LIMIT";
+    /// The environment variable that is set in the test's child process.
+    const CHILD_VARIABLE: &str = "CHATTY_TEST_FILE_LIMIT";
 
     #[test]
     fn limit_is_raised_as_far_as_the_system_allows() {
         // The limit applies to a whole process, so the test runs in one of its own.
-        if std::env::var_os(IS_CHILD).is_none() {
+        if std::env::var_os(CHILD_VARIABLE).is_none() {
             let child = Command::new(std::env::current_exe().unwrap())
                 .arg("limit_is_raised_as_far_as_the_system_allows")
-                .env(IS_CHILD, "yes")
+                .env(CHILD_VARIABLE, "yes")
                 .output()
                 .unwrap();
             let stdout = String::from_utf8_lossy(&child.stdout);
             assert!(stdout.contains(" 1 passed"), "{stdout}");
             return;
         }
+
         let maximum = getrlimit(Resource::Nofile).maximum;
         setrlimit(Resource::Nofile, Rlimit { current: Some(900), maximum }).unwrap();
         raise(1000);
         let allowed = getrlimit(Resource::Nofile).current;
-        let wanted = 1000 + OTHERS;
+        let wanted = 1000 + RESERVED_DESCRIPTORS;
         assert_eq!(allowed, Some(maximum.map_or(wanted, |maximum| maximum.min(wanted))));
     }
 }

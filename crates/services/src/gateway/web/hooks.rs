@@ -4,8 +4,15 @@
 //! The secret is the only credential, so `Host` and `Origin` don't matter. It is part of the path,
 //! which therefore never appears in a log, a redirect or a response.
 //!
+//! An ordinary webhook posts the request's body as a message. A *paging* webhook turns the body
+//! into alerts, which page a user group. Either way, this module sends its requests to the core in
+//! a session that never attaches to an account, and each post carries the secret.
+//!
+//! A sender may retry a request. If it includes one of the [`DELIVERY_HEADERS`], the value of that
+//! header is the *delivery key*, by which the retry is recognized and not posted again.
+//!
 //! - `payload`: turning a request's body into a message
-//! - `alerts`: turning it into alerts instead, for a paging webhook, which pages a user group
+//! - `alerts`: turning it into alerts
 
 mod alerts;
 mod payload;
@@ -36,8 +43,9 @@ use super::route_table::{Admitted, Blocked};
 use super::{Caller, WebGateway, origin};
 use payload::Message;
 
+/// What the paths of webhooks start with.
 pub(super) const PREFIX: &str = PATH_PREFIX;
-/// The largest body, in bytes.
+/// The largest body for an ordinary webhook, in bytes.
 const BODY_BYTES_MAX: usize = 256 << 10;
 /// The largest body for a paging webhook, in bytes.
 const ALERTS_BYTES_MAX: usize = 4 << 20;
@@ -45,10 +53,11 @@ const ALERTS_BYTES_MAX: usize = 4 << 20;
 const BODY_LIMIT: Duration = Duration::from_secs(8);
 /// The time for a whole request.
 const REQUEST_LIMIT: Duration = Duration::from_secs(15);
-/// How much of a refused request's body is read, and for how long.
+/// How much of a refused request's body is read and discarded.
 const DISCARD_BYTES_MAX: usize = 16 << 20;
+/// For how long a refused request's body is read and discarded.
 const DISCARD_LIMIT: Duration = Duration::from_secs(5);
-/// The headers that stay the same when a sender retries. The first that is present counts.
+/// The headers whose value identifies a request, and stays the same when the sender retries it.
 const DELIVERY_HEADERS: [&str; 6] = [
     "idempotency-key",
     "webhook-id",
@@ -58,6 +67,15 @@ const DELIVERY_HEADERS: [&str; 6] = [
     "x-github-delivery",
 ];
 
+/// What a webhook makes of a request's body.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum WebhookKind {
+    /// A message.
+    Ordinary,
+    /// Alerts.
+    Paging,
+}
+
 /// An error response.
 #[derive(Debug, PartialEq, Eq)]
 struct HookError {
@@ -65,6 +83,8 @@ struct HookError {
     /// The error code. It is the same as Slack's, where Slack has one.
     code: &'static str,
     reason: String,
+    /// How long the sender should wait before it retries. It only matters with the statuses 429 and
+    /// 503, where it is rounded up to at least a second.
     retry_ms: u32,
 }
 
@@ -110,7 +130,8 @@ impl From<Rejection> for HookError {
 }
 
 impl WebGateway {
-    /// Responds to a request for a path under [`PREFIX`].
+    /// Responds to a request for a path under [`PREFIX`]. For this route, `admission` is an error
+    /// only if the request came unencrypted.
     pub(super) async fn respond_to_webhook(
         &self,
         request: Request<Incoming>,
@@ -120,8 +141,10 @@ impl WebGateway {
         let (request, mut body) = request.into_parts();
         let posted =
             timeout(REQUEST_LIMIT, self.post_webhook(&request, &mut body, caller, admission)).await;
-        let Err(error) = posted.unwrap_or_else(|_| Err(not_responding().into())) else {
-            // Senders compare the body exactly, and some versions of Grafana the type too.
+        let result = posted.unwrap_or_else(|_elapsed| Err(not_responding().into()));
+        let Err(error) = result else {
+            // This is exactly Slack's response. Senders compare its body, and some versions of
+            // Grafana its content type too.
             return response(StatusCode::OK, "text/html", "ok");
         };
 
@@ -148,7 +171,8 @@ impl WebGateway {
         admission: Result<Admitted, Blocked>,
     ) -> Result<(), HookError> {
         if admission.is_err() {
-            // A redirect would work, and so hide that every request exposes the secret.
+            // Don't redirect to HTTPS. The webhook would then work, and nobody would notice that
+            // every request exposes the secret.
             let reason = "this URL was sent unencrypted; replace the webhook, and use https://";
             return Err(HookError::new(StatusCode::FORBIDDEN, "https_required", reason));
         }
@@ -168,13 +192,8 @@ impl WebGateway {
         let mut session = LocalSession::open(&self.0.sessions, from).await?;
 
         // Check the secret first, so that strangers can't make the server hold and parse bodies.
-        // The check is a post without text. Its response also says whether the webhook pages.
-        let check = PostWebhook::new(secret.clone(), String::new(), None);
-        let checked = session.call_feature(Mid::default(), &check).await?;
-        let is_paging = checked.iter().any(
-            |item| matches!(item, Item::Fact(update) if update.number == WebhookPages::NUMBER),
-        );
-        if is_paging {
+        let kind = check_secret(&mut session, &secret).await?;
+        if kind == WebhookKind::Paging {
             let body = read_body(body, ALERTS_BYTES_MAX, "send fewer alerts at once").await?;
             return post_alerts(&mut session, secret, body, &request.headers).await;
         }
@@ -184,6 +203,8 @@ impl WebGateway {
         let retry = retry_ids(&mut session, &request.headers).await?;
         let mut post = PostWebhook::new(secret, text, retry);
         post.layout = layout;
+
+        // The core chooses the message's ID, so the request's own ID is left at its default.
         if is_urgent {
             session.call_feature(Mid::default(), &PostUrgentWebhook::new(post)).await?;
         } else {
@@ -193,6 +214,22 @@ impl WebGateway {
     }
 }
 
+/// Has the core check a secret, and returns the kind of its webhook.
+async fn check_secret(
+    session: &mut LocalSession,
+    secret: &Secret,
+) -> Result<WebhookKind, Rejection> {
+    // The core treats a post without text as a check, and posts nothing.
+    let check = PostWebhook::new(secret.clone(), String::new(), None);
+    let items = session.call_feature(Mid::default(), &check).await?;
+
+    // For a paging webhook, the response includes the update `WebhookPages`.
+    let is_paging = items
+        .iter()
+        .any(|item| matches!(item, Item::Fact(update) if update.number == WebhookPages::NUMBER));
+    Ok(if is_paging { WebhookKind::Paging } else { WebhookKind::Ordinary })
+}
+
 /// Posts the alerts in the body of a request to a paging webhook.
 async fn post_alerts(
     session: &mut LocalSession,
@@ -200,14 +237,19 @@ async fn post_alerts(
     body: Bytes,
     headers: &HeaderMap,
 ) -> Result<(), HookError> {
+    // The key identifies the alert if the body is not in Alertmanager's format. Without a delivery
+    // key, each request counts as a new alert.
     let key = match delivery_key(headers) {
         Some(given) => given.to_vec(),
         None => random::bytes::<16>().map_err(|_| not_responding())?.to_vec(),
     };
-    let reports = tokio::task::spawn_blocking(move || alerts::reports(&body, &key)).await;
+
+    // Each report describes one alert. Parsing megabytes of them must not block the runtime.
+    let parsed = tokio::task::spawn_blocking(move || alerts::reports(&body, &key)).await;
 
     let posted = async {
-        let reports = reports.map_err(|_| not_responding())??;
+        let parsed = parsed.map_err(|_join_error| not_responding())?;
+        let reports = parsed?;
         for batch in alerts::batches(reports) {
             session.call_feature(Mid::default(), &PostAlerts::new(secret.clone(), batch)).await?;
         }
@@ -223,13 +265,14 @@ async fn post_alerts(
     })
 }
 
-/// The value of the first of the [`DELIVERY_HEADERS`] that is present and not empty.
+/// Returns the value of the first of the [`DELIVERY_HEADERS`] that is present and not empty.
 fn delivery_key(headers: &HeaderMap) -> Option<&[u8]> {
     let mut keys = DELIVERY_HEADERS.iter().filter_map(|name| headers.get(*name));
     keys.find(|key| !key.is_empty()).map(|key| key.as_bytes())
 }
 
-/// The message IDs for a request that has one of the [`DELIVERY_HEADERS`].
+/// Derives message IDs from a request's delivery key: those under which an attempt of this request
+/// may have been posted. Returns `None` if the request has no delivery key.
 async fn retry_ids(
     session: &mut LocalSession,
     headers: &HeaderMap,
@@ -248,10 +291,14 @@ fn not_responding() -> Rejection {
     Rejection::unavailable("this server is not responding; try again")
 }
 
-/// The secret in a path. Apprise adds `/hooks` itself, even to a URL that already has it.
+/// Extracts the secret from a path. An overlong secret becomes an empty one, which no webhook has.
 fn secret_in(path: &str) -> Secret {
-    let path = path.strip_prefix(PREFIX).unwrap_or_default();
-    let secret = path.strip_prefix(&PREFIX[1..]).unwrap_or(path).trim_end_matches('/');
+    let rest = path.strip_prefix(PREFIX).unwrap_or_default();
+
+    // The notification tool Apprise adds `/hooks` itself, even to a URL that already has it. So
+    // `/hooks/hooks/SECRET` is accepted too.
+    let repeated_prefix = &PREFIX[1..];
+    let secret = rest.strip_prefix(repeated_prefix).unwrap_or(rest).trim_end_matches('/');
     Secret::new(if secret.len() <= SECRET_BYTES_MAX { secret } else { "" })
 }
 
@@ -286,16 +333,16 @@ mod tests {
 
     #[test]
     fn a_server_that_cannot_post_asks_for_a_retry_on_a_new_connection() {
-        for code in [
+        for cause in [
             ErrorReason::NotReady,
             ErrorReason::ClockSkew,
             ErrorReason::Storage,
             ErrorReason::BadMid,
             ErrorReason::Protocol,
         ] {
-            let rejection = Rejection { cause: code, reason: String::new(), retry_ms: 0 };
+            let rejection = Rejection { cause, reason: String::new(), retry_ms: 0 };
             let response = HookError::from(rejection).into_response();
-            assert_eq!(response.status(), 503, "{code:?}");
+            assert_eq!(response.status(), 503, "{cause:?}");
             assert_eq!(response.headers()[RETRY_AFTER], "1");
             assert_eq!(response.headers()[CONNECTION], "close");
         }
