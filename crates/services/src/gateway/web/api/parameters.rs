@@ -1,4 +1,10 @@
-//! The values that requests carry. Each type validates exactly what its schema says.
+//! The headers, path placeholders and values that requests to the HTTP API carry.
+//!
+//! Handlers use the wrapper types in this file as the fields of their queries and JSON bodies. Each
+//! wrapper is deserialized from a string, because a query has only strings. Its `TryFrom<String>`
+//! validates the string, and the `schema!` beside it states the same rule for the OpenAPI
+//! description. For example, a field of the type `Number<1, 100>` accepts `limit=20`, and is
+//! described as an integer from 1 to 100.
 
 use std::borrow::Cow;
 
@@ -11,15 +17,17 @@ use serde::Deserialize;
 
 use super::cursor;
 
-/// An optional request header.
+/// An optional request header, as the OpenAPI description presents it.
 pub(super) struct Header {
     pub(super) name: &'static str,
+    /// The regular expression that a valid value matches.
     pub(super) pattern: &'static str,
     pub(super) description: &'static str,
 }
 
 pub(super) const IDEMPOTENCY_KEY: Header = Header {
     name: "Idempotency-Key",
+    // Printable ASCII, without spaces.
     pattern: "^[!-~]{1,255}$",
     description: "A retry with the same key within ten minutes, on any server, posts nothing new.",
 };
@@ -30,7 +38,7 @@ pub(super) const LAST_EVENT_ID: Header = Header {
     description: "The last `id` received from any server. Without it, the stream starts now.",
 };
 
-/// The description and schema of a placeholder in a path.
+/// The description and the schema of a placeholder in a path. For `{room}`, `name` is `room`.
 pub(super) fn path_parameter(
     name: &str,
     generator: &mut SchemaGenerator,
@@ -48,10 +56,11 @@ pub(super) fn path_parameter(
     }
 }
 
-/// Implements [`JsonSchema`] with a literal schema.
+/// Implements [`JsonSchema`] with a literal schema, which is repeated wherever the type is used.
+/// The first argument is the type, with its const parameters if it has any.
 macro_rules! schema {
-    ($name:ident $(<$(const $bound:ident: $kind:ty),+>)?, $schema:tt) => {
-        impl $(<$(const $bound: $kind),+>)? JsonSchema for $name $(<$($bound),+>)? {
+    ($name:ident $(<$(const $parameter:ident: $kind:ty),+>)?, $schema:tt) => {
+        impl $(<$(const $parameter: $kind),+>)? JsonSchema for $name $(<$($parameter),+>)? {
             fn inline_schema() -> bool {
                 true
             }
@@ -67,13 +76,16 @@ macro_rules! schema {
     };
 }
 
-/// Parses a UUID in its hyphenated form.
-fn uuid<T: std::str::FromStr>(text: &str, what: &str) -> Result<T, String> {
+/// Parses a UUID in its hyphenated form. `subject` names the value in the error.
+fn parse_uuid<T: std::str::FromStr>(text: &str, subject: &str) -> Result<T, String> {
     const HYPHENATED_LEN: usize = 36;
-    let parsed = text.parse().ok().filter(|_| text.len() == HYPHENATED_LEN);
-    parsed.ok_or_else(|| format!("{what} must be a UUID"))
+    match text.parse() {
+        Ok(id) if text.len() == HYPHENATED_LEN => Ok(id),
+        _ => Err(format!("{subject} must be a UUID")),
+    }
 }
 
+/// A message's ID, written as a UUID.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(try_from = "String")]
 pub(super) struct MessageId(pub(super) Mid);
@@ -84,10 +96,11 @@ impl TryFrom<String> for MessageId {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        uuid(&text, "a message's ID").map(Self)
+        parse_uuid(&text, "a message's ID").map(Self)
     }
 }
 
+/// An account's ID, written as a UUID.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(try_from = "String")]
 pub(super) struct Account(pub(super) AccountId);
@@ -98,14 +111,15 @@ impl TryFrom<String> for Account {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        uuid(&text, "an account's ID").map(Self)
+        parse_uuid(&text, "an account's ID").map(Self)
     }
 }
 
-/// A time, in Unix milliseconds.
+/// A time in Unix milliseconds, written as in `2030-01-31T09:00:00+01:00`.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(try_from = "String")]
 pub(super) struct Moment(pub(super) u64);
+
 schema!(Moment, {"type": "string", "format": "date-time"});
 
 impl TryFrom<String> for Moment {
@@ -115,11 +129,12 @@ impl TryFrom<String> for Moment {
         let time: jiff::Timestamp = text
             .parse()
             .map_err(|_| "a time must have an offset, as in 2030-01-31T09:00:00+01:00")?;
+        // A time before 1970 becomes 0.
         Ok(Self(u64::try_from(time.as_millisecond()).unwrap_or(0)))
     }
 }
 
-/// A position in a timeline.
+/// A position in a conversation's timeline, written as [`Key`] displays it.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(try_from = "String")]
 pub(super) struct Position(pub(super) Key);
@@ -136,7 +151,8 @@ impl TryFrom<String> for Position {
     }
 }
 
-/// A position in the directory: an account and its sort key, in hexadecimal.
+/// A position in the sorted list of users: the last user of a page. It is written in hexadecimal,
+/// as the 16 bytes of the user's account ID, followed by the text by which the user is sorted.
 #[derive(Deserialize)]
 #[serde(try_from = "String")]
 pub(super) struct UserPosition(pub(super) DirectoryPosition);
@@ -147,20 +163,30 @@ impl TryFrom<String> for UserPosition {
     type Error = &'static str;
 
     fn try_from(text: String) -> Result<Self, Self::Error> {
+        // Invalid hexadecimal gives no bytes, so it gets the same error as too short a text.
         let bytes = hex::decode(&text).unwrap_or_default();
-        let (account, key) =
+        let (account_bytes, sort_key) =
             bytes.split_first_chunk().ok_or("a position must be a page's `next`")?;
-        let account = AccountId::new(u128::from_be_bytes(*account));
-        Ok(Self(DirectoryPosition::new(String::from_utf8_lossy(key).into(), account)))
+        let account = AccountId::new(u128::from_be_bytes(*account_bytes));
+        Ok(Self(DirectoryPosition::new(String::from_utf8_lossy(sort_key).into(), account)))
     }
 }
 
-/// An integer in a query.
+impl std::fmt::Display for UserPosition {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{:032x}{}", self.0.account.bits(), hex::encode(self.0.key.as_bytes()))
+    }
+}
+
+/// An integer in a query, from `MIN` to `MAX` inclusive.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(try_from = "String")]
 pub(super) struct Number<const MIN: u64, const MAX: u64>(pub(super) u64);
 
-schema!(Number<const MIN: u64, const MAX: u64>, {"type": "integer", "minimum": MIN, "maximum": MAX});
+schema!(
+    Number<const MIN: u64, const MAX: u64>,
+    {"type": "integer", "minimum": MIN, "maximum": MAX}
+);
 
 impl<const MIN: u64, const MAX: u64> TryFrom<String> for Number<MIN, MAX> {
     type Error = String;
@@ -186,12 +212,15 @@ impl TryFrom<String> for Flag {
     }
 }
 
-/// A text with this many characters.
+/// A text of `MIN` to `MAX` characters.
 #[derive(Deserialize)]
 #[serde(try_from = "String")]
 pub(super) struct Text<const MIN: usize, const MAX: usize>(pub(super) String);
 
-schema!(Text<const MIN: usize, const MAX: usize>, {"type": "string", "minLength": MIN, "maxLength": MAX});
+schema!(
+    Text<const MIN: usize, const MAX: usize>,
+    {"type": "string", "minLength": MIN, "maxLength": MAX}
+);
 
 impl<const MIN: usize, const MAX: usize> TryFrom<String> for Text<MIN, MAX> {
     type Error = String;
@@ -211,10 +240,4 @@ impl<const MIN: usize, const MAX: usize> TryFrom<String> for Text<MIN, MAX> {
 pub(super) struct MessageQuery {
     /// The message's `account`. Needed only if several authors used its ID.
     pub(super) author: Option<Account>,
-}
-
-impl std::fmt::Display for UserPosition {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{:032x}{}", self.0.account.bits(), hex::encode(self.0.key.as_bytes()))
-    }
 }

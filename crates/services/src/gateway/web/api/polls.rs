@@ -1,4 +1,13 @@
 //! Polls in the HTTP API: their JSON, and the handlers that create, vote in and close them.
+//!
+//! A poll is a message whose text holds the question and the options. The votes are not part of
+//! that text. They come with the message as its [`Notes`], which also say whether the poll is
+//! closed.
+//!
+//! `routes` gives each handler its path. A handler takes the authenticated request, the query and
+//! the body, where `()` stands for no body. A handler that returns a [`Level`] reports how durable
+//! its change is. The doc comments on the JSON types appear in the OpenAPI description. `Poll` is
+//! the JSON type here, and `polls::Poll` is the core's.
 
 use chatty_core::chat::features::timeline::polls::{
     self, ClosePoll, ListVoters, OPTIONS_MAX, Vote,
@@ -37,18 +46,20 @@ struct PollOption {
 }
 
 impl Poll {
-    /// Combines a poll's options with the votes in `notes`. Returns `None` for any other message.
+    /// Combines a poll's options with the votes in `notes`. Returns `None` if `message` is not a
+    /// poll.
     pub(super) fn of(message: &Event, notes: &Notes) -> Option<Self> {
         let Content::Poll(poll) = message.content()? else { return None };
 
         let mut options = Vec::with_capacity(poll.options.len());
         for (index, text) in poll.options.iter().enumerate() {
+            // `notes` may have no entry for an option without votes.
             let votes = notes.votes.get(index);
             let voters = votes.into_iter().flat_map(|votes| &votes.users);
             options.push(PollOption {
                 text: (*text).to_owned(),
                 votes: votes.map_or(0, |votes| votes.count()),
-                nicks: voters.map(|(_, nick)| nick.clone()).collect(),
+                nicks: voters.map(|(_account, nick)| nick.clone()).collect(),
             });
         }
 
@@ -81,6 +92,7 @@ pub(super) struct Choices {
     options: Vec<u8>,
 }
 
+/// Posts a poll to the conversation in the path.
 pub(super) async fn create(
     mut call: Call,
     _: NoQuery,
@@ -90,36 +102,42 @@ pub(super) async fn create(
         .map_err(|reason| ApiError::invalid(reason.to_string()))?;
     check_text(&text).map_err(ApiError::invalid)?;
 
+    // A new poll is never a reply, so there is neither a parent message nor its author.
     let to = Destination::of(&mut call, None, None).await?;
-    let sent = to.post(&mut call, &text, &Extras::default().of_kind(Kind::Poll)).await?;
+    let extras = Extras::default().of_kind(Kind::Poll);
+    let sent = to.post(&mut call, &text, &extras).await?;
     Ok(Json(Receipt::new(to.conversation.name, &sent)))
 }
 
+/// Replaces the caller's vote in the poll in the path.
 pub(super) async fn vote(
     mut call: Call,
     query: MessageQuery,
-    Json(new): Json<Choices>,
+    Json(chosen): Json<Choices>,
 ) -> Result<Level, ApiError> {
-    let choices = polls::Poll::choices(&new.options)
+    let option_bits = polls::Poll::choices(&chosen.options)
         .ok_or_else(|| ApiError::invalid(format!("options are counted from 1 to {OPTIONS_MAX}")))?;
-    let (_, message, _) = call.message(query.author).await?;
-    call.change(Vote::new(message, choices)).await
+    let (_conversation, message, _entry) = call.message(query.author).await?;
+    call.change(Vote::new(message, option_bits)).await
 }
 
+/// Closes the poll in the path, so that it takes no more votes.
 pub(super) async fn close(mut call: Call, query: MessageQuery, (): ()) -> Result<Level, ApiError> {
-    let (_, message, _) = call.message(query.author).await?;
+    let (_conversation, message, _entry) = call.message(query.author).await?;
     call.change(ClosePoll::new(message)).await
 }
 
-/// Responds with a poll that names more voters for each option than its message does.
+/// Responds with the poll in the path, naming more voters for each option than its message does.
 pub(super) async fn voters(
     mut call: Call,
     query: MessageQuery,
     (): (),
 ) -> Result<Json<Poll>, ApiError> {
-    let (_, message, line) = call.message(query.author).await?;
+    let (_conversation, message, entry) = call.message(query.author).await?;
     let voters = call.query(ListVoters::new(message)).await?;
-    let mut notes = line.event.details().annotations.unwrap_or_default().notes;
+
+    // Keep the rest of the poll's state, and swap in the longer lists of voters.
+    let mut notes = entry.event.details().annotations.unwrap_or_default().notes;
     notes.votes = voters.votes;
-    Poll::of(&line.event, &notes).map(Json).ok_or_else(ApiError::unexpected)
+    Poll::of(&entry.event, &notes).map(Json).ok_or_else(ApiError::unexpected)
 }

@@ -1,4 +1,13 @@
-//! The account, its conversations and their members.
+//! The HTTP API's handlers that describe the caller's account, list their rooms and direct
+//! conversations, join or leave a room, and list a room's members.
+//!
+//! `routes` gives each handler its path. A handler takes the authenticated request, the query and
+//! the body, where `()` stands for no body. It gets its data in one of two ways: `call.request`
+//! sends a request to the core and returns the items of the response, and `inspect` reads this
+//! server's state directly.
+//!
+//! The doc comments on the JSON types appear in the OpenAPI description, so they address the API's
+//! user.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +31,9 @@ pub(super) struct Me {
     server: String,
 }
 
+/// Describes the caller's account.
 pub(super) async fn me(call: Call, _: NoQuery, (): ()) -> Result<Json<Me>, ApiError> {
+    // `welcome` is what the server sent when this request's session started.
     let account = call.account().to_string();
     let server = call.welcome.server.to_string();
     Ok(Json(Me { account, nick: call.welcome.nick, server }))
@@ -45,22 +56,23 @@ struct Room {
     joined: bool,
 }
 
+/// Lists the rooms that the caller can see.
 pub(super) async fn list(mut call: Call, _: NoQuery, (): ()) -> Result<Json<Rooms>, ApiError> {
     let items = call.request(|request| ListRooms { request }.into()).await?;
     let account = call.account();
-    let joined = inspect(&call.gateway, move |replica| replica.memberships(account)).await?;
-    let joined: BTreeSet<_> = joined.into_iter().collect();
-    let rooms = items
-        .into_iter()
-        .flat_map(|item| if let Item::Rooms(list) = item { list.rooms } else { Vec::new() })
-        .map(|RoomInfo { id, name, topic, participants, messages, .. }| Room {
-            room: name,
-            topic,
-            participants,
-            messages,
-            joined: joined.contains(&id),
-        });
-    Ok(Json(Rooms { rooms: rooms.collect() }))
+    let memberships = inspect(&call.gateway, move |replica| replica.memberships(account)).await?;
+    let joined_rooms: BTreeSet<_> = memberships.into_iter().collect();
+
+    // A long list comes in several items.
+    let mut rooms = Vec::new();
+    for item in items {
+        let Item::Rooms(list) = item else { continue };
+        for RoomInfo { id, name, topic, participants, messages, .. } in list.rooms {
+            let joined = joined_rooms.contains(&id);
+            rooms.push(Room { room: name, topic, participants, messages, joined });
+        }
+    }
+    Ok(Json(Rooms { rooms }))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -76,6 +88,7 @@ struct DirectConversation {
     account: String,
 }
 
+/// Lists the caller's direct conversations, sorted by the other user's name.
 pub(super) async fn direct_conversations(
     call: Call,
     _: NoQuery,
@@ -83,39 +96,47 @@ pub(super) async fn direct_conversations(
 ) -> Result<Json<DirectConversations>, ApiError> {
     let account = call.account();
     let mut users = inspect(&call.gateway, move |replica| replica.correspondents(account)).await?;
-    users.sort_by(|a, b| a.1.cmp(&b.1));
-    let conversations = users.into_iter().map(|(account, nick)| DirectConversation {
+    users.sort_by(|(_, nick_a), (_, nick_b)| nick_a.cmp(nick_b));
+    let conversations = users.into_iter().map(|(user, nick)| DirectConversation {
         room: format!("@{nick}"),
-        account: account.to_string(),
+        account: user.to_string(),
     });
     Ok(Json(DirectConversations { conversations: conversations.collect() }))
 }
 
-/// A reference to the room in the path. It must exist, so that a typo doesn't create a room.
-async fn room(call: &mut Call) -> Result<String, ApiError> {
+/// The string by which requests to the core refer to the room in the path: its ID and its name.
+/// Fails unless the room exists, because joining a mistyped name would create a room.
+async fn room_reference(call: &mut Call) -> Result<String, ApiError> {
     let room = call.find_room(&call.path_value("room")).await?;
     Ok(by_id(room.id, &room.name))
 }
 
+/// Joins the room in the path, and returns how durable that change is.
 pub(super) async fn join(mut call: Call, _: NoQuery, (): ()) -> Result<Level, ApiError> {
-    let room = room(&mut call).await?;
+    let room = room_reference(&mut call).await?;
     let mid = call.new_mid()?;
+    // `last: 0` asks for none of the room's history.
     let items = call
         .request(|request| Open { request, room, last: 0, mode: Mode::Join }.with_mid(request, mid))
         .await?;
     Ok(call.level_after(items).await)
 }
 
+/// Leaves the room in the path, and returns how durable that change is.
 pub(super) async fn leave(mut call: Call, _: NoQuery, (): ()) -> Result<Level, ApiError> {
-    let room = room(&mut call).await?;
+    let room = room_reference(&mut call).await?;
     let mid = call.new_mid()?;
-    match call
+    let response = call
         .request(|request| Close { request, room, mode: CloseMode::Leave }.with_mid(request, mid))
-        .await
-    {
-        Err(rejection) if rejection.cause != ErrorReason::NotIn => Err(rejection.into()),
-        items => Ok(call.level_after(items.unwrap_or_default()).await),
-    }
+        .await;
+
+    let items = match response {
+        Ok(items) => items,
+        // Leaving a room that the caller is not in succeeds, with no change to wait for.
+        Err(rejection) if rejection.cause == ErrorReason::NotIn => Vec::new(),
+        Err(rejection) => return Err(rejection.into()),
+    };
+    Ok(call.level_after(items).await)
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -135,18 +156,25 @@ struct Member {
     away: bool,
 }
 
+/// Lists the members of the room in the path, and the users who watch it without having joined.
 pub(super) async fn members(mut call: Call, _: NoQuery, (): ()) -> Result<Json<Members>, ApiError> {
-    let room = room(&mut call).await?;
+    let room = room_reference(&mut call).await?;
     let items = call.request(|request| Who { request, room }.into()).await?;
-    let members = items
-        .into_iter()
-        .flat_map(|item| if let Item::Participants(list) = item { list.people } else { Vec::new() })
-        .map(|user| Member {
-            nick: user.nick,
-            account: user.account.to_string(),
-            rank: user.rank.to_string(),
-            member: user.member,
-            away: user.servers.is_empty(),
-        });
-    Ok(Json(Members { members: members.collect() }))
+
+    // A long list comes in several items.
+    let mut members = Vec::new();
+    for item in items {
+        let Item::Participants(list) = item else { continue };
+        for user in list.people {
+            members.push(Member {
+                nick: user.nick,
+                account: user.account.to_string(),
+                rank: user.rank.to_string(),
+                member: user.member,
+                // `servers` lists the servers at which the user has the room open.
+                away: user.servers.is_empty(),
+            });
+        }
+    }
+    Ok(Json(Members { members }))
 }

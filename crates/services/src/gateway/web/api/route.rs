@@ -1,7 +1,11 @@
-//! One route of the HTTP API: a method, a path and a typed handler.
+//! One route of the HTTP API: a method, a path and a handler. `routes` has the table of them all.
 //!
-//! The handler's types determine both how a request is parsed and how the OpenAPI description
-//! presents the route.
+//! A handler is an async function that takes the authenticated request, a query and a body. Its
+//! types determine both how a request is parsed and how the OpenAPI description presents the route.
+//! [`Route::new`] hides those types behind functions, so that all routes fit into one table.
+//!
+//! A route's path can have *placeholders*. For example, `/rooms/{room}/members` matches
+//! `/rooms/lobby/members`, and gives `room` the value `lobby`.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -18,29 +22,35 @@ use super::output::Output;
 use super::parameters::Header;
 use crate::gateway::web::files::StreamedResponse;
 
-type Response = Pin<Box<dyn Future<Output = Result<StreamedResponse, ApiError>> + Send>>;
+type ResponseFuture = Pin<Box<dyn Future<Output = Result<StreamedResponse, ApiError>> + Send>>;
 
-/// The decoded values of a path's `{placeholders}`.
+/// The decoded values of a path's placeholders, by the placeholders' names.
 pub(super) type PathValues = BTreeMap<&'static str, String>;
 
+/// What the server needs to match, handle and describe one kind of request.
 pub(super) struct Route {
     pub(super) method: Method,
-    /// The path after the API's base.
+    /// The path after `/api/v1`.
     pub(super) path: &'static str,
     /// The `operationId` in the OpenAPI description.
     pub(super) id: &'static str,
+    /// The route's one-line summary in the OpenAPI description.
     pub(super) summary: &'static str,
-    /// The optional request header that it reads.
+    /// The optional request header that the handler reads, for the OpenAPI description.
     pub(super) header: Option<&'static Header>,
-    /// This function and the next two generate the parts of the OpenAPI description.
+    /// Generates the schema of the query.
     pub(super) query: fn(&mut SchemaGenerator) -> Schema,
+    /// Generates the OpenAPI description of the body, or `None` if the route takes no body.
     pub(super) request_body: fn(&mut SchemaGenerator) -> Option<Value>,
+    /// Generates the OpenAPI description of the successful responses.
     pub(super) responses: fn(&mut SchemaGenerator) -> Value,
-    pub(super) handler: Box<dyn Fn(Call, RequestBody) -> Response + Send + Sync>,
+    /// Parses the query and the body, runs the typed handler, and converts its result to HTTP.
+    pub(super) handler: Box<dyn Fn(Call, RequestBody) -> ResponseFuture + Send + Sync>,
 }
 
 impl Route {
-    /// Wraps a handler that takes the query `Q` and the body `I`, and responds with `O`.
+    /// Creates a route whose handler takes the query `Q` and the body `I`, and responds with `O`.
+    /// The route has no ID or summary until [`Self::named`] sets them.
     pub(super) fn new<Q, I, O, F>(
         method: Method,
         path: &'static str,
@@ -52,7 +62,7 @@ impl Route {
         O: Output,
         F: Future<Output = Result<O, ApiError>> + Send + 'static,
     {
-        let handler = move |call: Call, body: RequestBody| -> Response {
+        let parse_and_handle = move |call: Call, body: RequestBody| -> ResponseFuture {
             Box::pin(async move {
                 let query = parse_query(call.head.uri.query().unwrap_or_default())?;
                 let input = I::read(&call.head.headers, body).await?;
@@ -68,14 +78,16 @@ impl Route {
             query: Q::json_schema,
             request_body: I::describe,
             responses: O::describe,
-            handler: Box::new(handler),
+            handler: Box::new(parse_and_handle),
         }
     }
 
+    /// Sets the ID and the summary that the route has in the OpenAPI description.
     pub(super) fn named(self, id: &'static str, summary: &'static str) -> Self {
         Self { id, summary, ..self }
     }
 
+    /// Lists a header in the OpenAPI description. The handler still has to read the header itself.
     pub(super) fn with_header(self, header: &'static Header) -> Self {
         Self { header: Some(header), ..self }
     }
@@ -86,10 +98,13 @@ impl Route {
         let mut segments = path.split('/');
         for expected in self.path.split('/') {
             let segment = segments.next()?;
-            match placeholder(expected) {
-                Some(name) if !segment.is_empty() => _ = values.insert(name, decode(segment)),
-                None if segment == expected => {}
-                _ => return None,
+            if let Some(name) = placeholder(expected) {
+                if segment.is_empty() {
+                    return None;
+                }
+                values.insert(name, decode(segment));
+            } else if segment != expected {
+                return None;
             }
         }
 
@@ -100,16 +115,17 @@ impl Route {
     }
 }
 
-/// The name in a segment such as `{room}`.
+/// The name in a segment such as `{room}`, or `None` if the segment is not a placeholder.
 pub(super) fn placeholder(segment: &str) -> Option<&str> {
     segment.strip_prefix('{')?.strip_suffix('}')
 }
 
 /// Percent-decodes a path segment.
 fn decode(segment: &str) -> String {
-    // The decoder is meant for forms, where these characters are special. In a path they are not.
+    // The decoder is meant for forms, where `+`, `&` and `=` are special. In a path they are not.
+    // With them escaped, the decoder takes the whole segment for the name of one field.
     let escaped = segment.replace('+', "%2B").replace('&', "%26").replace('=', "%3D");
-    form_urlencoded::parse(escaped.as_bytes()).map(|(text, _)| text).collect()
+    form_urlencoded::parse(escaped.as_bytes()).map(|(name, _value)| name).collect()
 }
 
 #[cfg(test)]
