@@ -1,14 +1,25 @@
-//! The subset of Slack's Web API and Socket Mode that apps use. See `docs/integrate/apps.md`.
+//! The subset of Slack's Web API and Socket Mode that apps use. An *app* is a program with an
+//! account of its own. See `docs/integrate/apps.md`.
 //!
-//! A request either calls a method, such as `chat.postMessage`, or uses a *link*: a URL that contains the app's token in
-//! encrypted form. Each method call runs in a session of the app inside this server, as requests to the HTTP API do.
+//! This file authenticates and dispatches the two kinds of request:
+//!
+//! - A call of a *method*, such as `/api/chat.postMessage`, carries the app's token.
+//! - A request to a *link*, under `/api/link/`, needs no token, because the URL contains it in
+//!   encrypted form. Links open sockets, upload files and respond to users.
+//!
+//! As in chatty's own HTTP API, each method runs in a session of its own inside this server. A
+//! [`Call`] holds that session, and a [`Client`] has what is needed to open one.
+//!
+//! The child modules are:
 //!
 //! - `arguments`, `error`, `ids`: how a call and its result are written
-//! - `chat`, `scheduled`, `streams`, `views`, `users`, `conversations`, `history`, `marks`, `uploads`: the methods
-//! - `content`, `objects`: messages from and for an app
-//! - `socket`, `events`: Socket Mode
-//! - `interactions`, `actions`, `responses`, `request_url`: what users do with an app, and its answers
-//! - `links`, `tickets`: the URLs that stand for a token, and the IDs of triggers and views
+//! - `chat`, `scheduled`, `streams`, `views`, `users`, `conversations`, `history`, `marks`,
+//!   `uploads`: the methods
+//! - `content`, `objects`: messages from an app, and messages for an app
+//! - `socket`, `events`: Socket Mode, in which an app receives events over a WebSocket
+//! - `interactions`, `actions`, `responses`, `request_url`: a user's commands, clicks and forms,
+//!   and the app's responses to them
+//! - `links`, `tickets`: links, and the encrypted IDs with which an app opens and updates dialogs
 
 mod actions;
 mod arguments;
@@ -46,50 +57,60 @@ use tokio::time::{Instant, sleep};
 use super::call::Call;
 use super::input::RequestBody;
 use super::output::json_response;
+use super::route::PathValues;
 use super::{ApiError, PREFIX};
 use crate::gateway::web::assets::set_header;
 use crate::gateway::web::deadline::Deadline;
 use crate::gateway::web::files::StreamedResponse;
 use crate::gateway::web::{Exposure, WebGateway, origin};
 use arguments::Arguments;
+use conversations::Listing;
 use error::SlackError;
 use links::{Link, Purpose};
+use marks::MarkChange;
 
-/// Python's client doesn't retry, so a call waits this long for a rate limit or a server that is not ready.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// How long this server retries a call that meets a rate limit, or a server that is not ready. It
+/// does so because Slack's client for Python doesn't retry.
+const RETRY_LIMIT: Duration = Duration::from_secs(5);
 /// The shortest pause before a refused request is repeated.
 const PAUSE_MIN_MS: u32 = 20;
-/// The longest such pause.
+/// The longest pause before a refused request is repeated.
 const PAUSE_MAX_MS: u32 = 1000;
-/// How much of a method's name is recorded with a refusal. The caller chooses the name, so it can have any length.
+/// How much of a method's name is recorded with a refusal. The caller chooses the name, so it can
+/// have any length.
 const NOTED_CHARS_MAX: usize = 64;
-/// The value of the header `x-oauth-scopes`. Without that header, Errbot takes a token for one of a classic app.
+/// The value of the header `x-oauth-scopes`, which lists a token's permissions in Slack's terms.
+/// Without that header, the bot framework Errbot takes the token for that of a classic Slack app.
 const SCOPES: &str = "app_mentions:read,assistant:write,channels:history,channels:join,channels:manage,channels:read,chat:write,commands,files:read,files:write,im:history,pins:read,pins:write,reactions:read,reactions:write,usergroups:read,users:read";
 
-/// The JSON object that a method returns, still without its `ok`, or an error.
+/// The JSON object that a method returns, or an error. [`respond`] adds the object's key `ok`.
 type Outcome = Result<Value, SlackError>;
 
-/// Who is calling, and at which address.
+/// The app that is calling, and how it has reached this server.
 #[derive(Clone)]
 struct Client {
     gateway: WebGateway,
+    /// The app's token. It is empty until it has been read from the request, and is only checked
+    /// when a session is opened.
     token: String,
-    /// Such as `https://chat.example.org`.
+    /// The scheme and host with which URLs for the app begin, such as `https://chat.example.org`.
     origin: String,
+    /// The app's IP address.
     from: IpAddr,
+    /// When the HTTP connection is closed, unless a handler extends that time.
     deadline: Deadline,
 }
 
-/// Whether a path belongs to this API. It shares its prefix with the HTTP API, but a method's name has a dot, whereas
-/// the routes of the HTTP API begin with a version.
+/// Whether a path belongs to the Slack API. chatty's own HTTP API is also under `/api/`, but its
+/// first segment is a version such as `v1`, whereas a method's name has a dot.
 pub(super) fn has_route(path: &str) -> bool {
     let first_segment =
         path.strip_prefix(PREFIX).and_then(|rest| rest.split('/').next()).unwrap_or_default();
     first_segment.contains('.') || first_segment == links::FOLDER
 }
 
-/// How long to wait before a refused request is repeated. Returns `None` if the refusal is permanent, or the pause would
-/// last beyond `until`.
+/// How long to wait before a refused request is repeated. Returns `None` if the refusal is
+/// permanent, or the pause would last beyond `until`.
 fn pause_after(error: &ApiError, until: Instant) -> Option<Duration> {
     let pause = Duration::from_millis(error.retry_ms.clamp(PAUSE_MIN_MS, PAUSE_MAX_MS).into());
     let is_worth_retrying =
@@ -98,7 +119,8 @@ fn pause_after(error: &ApiError, until: Instant) -> Option<Duration> {
 }
 
 impl Client {
-    /// The head of a request to the HTTP API that carries this client's token.
+    /// Makes up the head of an HTTP request that carries this client's token. The code that opens
+    /// sessions reads the token from such a head.
     fn head(&self) -> Result<Parts, SlackError> {
         let request =
             Request::builder().header(AUTHORIZATION, format!("Bearer {}", self.token)).body(());
@@ -108,13 +130,15 @@ impl Client {
         Ok(head)
     }
 
-    /// Opens a session with this client's token, which must be an app's. A temporary refusal is retried for a while.
+    /// Opens a session with this client's token, which must be an app's. A temporary refusal is
+    /// retried for up to [`RETRY_LIMIT`].
     async fn open(&self) -> Result<Call, SlackError> {
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + RETRY_LIMIT;
         loop {
             let gateway = self.gateway.clone();
             let deadline = self.deadline.clone();
-            match Call::open(gateway, self.head()?, Default::default(), self.from, deadline).await {
+            let no_path_values = PathValues::new();
+            match Call::open(gateway, self.head()?, no_path_values, self.from, deadline).await {
                 Ok(call) if call.account().is_app() => return Ok(call),
                 Ok(_) => {
                     return Err(SlackError::new(
@@ -122,13 +146,17 @@ impl Client {
                         "use a token from `chatty app create`",
                     ));
                 }
-                Err(error) => sleep(pause_after(&error, until).ok_or(error)?).await,
+                Err(error) => {
+                    let Some(pause) = pause_after(&error, until) else { return Err(error.into()) };
+                    sleep(pause).await;
+                }
             }
         }
     }
 }
 
-/// Answers a request whose path [`has_route`] has accepted.
+/// Answers a request whose path [`has_route`] has accepted. `from` is the caller's address, and
+/// `exposure` says whether the connection is encrypted.
 pub(super) async fn respond(
     gateway: &WebGateway,
     mut head: Parts,
@@ -144,6 +172,7 @@ pub(super) async fn respond(
     let outcome = match route.split_once('/') {
         Some((links::FOLDER, sealed)) => {
             let outcome = match Link::open(client, sealed.trim_end_matches('/')).await {
+                // The response to a WebSocket handshake is not JSON.
                 Ok((client, Purpose::Socket)) => {
                     return socket::upgrade(client, &mut head)
                         .unwrap_or_else(SlackError::into_response);
@@ -151,11 +180,12 @@ pub(super) async fn respond(
                 Ok((client, Purpose::Upload(id, name))) => {
                     uploads::receive(&client, head, body, id, name).await
                 }
-                Ok((client, Purpose::Response(place))) => {
-                    responses::respond_at_url(&client, &head, body, place).await
+                Ok((client, Purpose::Response(target))) => {
+                    responses::respond_at_url(&client, &head, body, target).await
                 }
                 Err(error) => Err(error),
             };
+            // Those who use a link look only at the HTTP status, so an error must not have 200.
             outcome.map_err(SlackError::with_status)
         }
         _ => call_method(client, &route, &head, body).await,
@@ -174,6 +204,7 @@ pub(super) async fn respond(
 
 /// The scheme and host at which the caller has reached this server.
 fn request_origin(head: &Parts, exposure: Exposure) -> String {
+    // A request that a proxy has forwarded is assumed to have reached the proxy over TLS.
     let is_secure = exposure == Exposure::Encrypted || origin::is_forwarded(&head.headers);
     let scheme = if is_secure { "https" } else { "http" };
     let host = head.headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
@@ -187,8 +218,11 @@ fn header_token(head: &Parts) -> Option<String> {
     Some(token.trim().to_owned())
 }
 
-/// Authenticates the caller and runs a method. A call that meets a rate limit is repeated for a while.
+/// Authenticates the caller, runs a method, and records the method's error for the administrators.
+/// A call that meets a rate limit is repeated for up to [`RETRY_LIMIT`], and then fails without
+/// being recorded.
 async fn call_method(mut client: Client, method: &str, head: &Parts, body: RequestBody) -> Outcome {
+    // This is the only method that needs no token.
     if method == "api.test" {
         return Ok(json!({}));
     }
@@ -203,16 +237,20 @@ async fn call_method(mut client: Client, method: &str, head: &Parts, body: Reque
     };
     client.token = token;
 
-    // The session is opened even if the arguments are malformed, so that their error is recorded for the app.
+    // The session is opened even if the arguments are malformed, because recording their error
+    // needs it.
     let mut call = client.open().await?;
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + RETRY_LIMIT;
     let outcome = match arguments {
         Err(error) => Err(error),
         Ok(arguments) => loop {
             match dispatch(&client, &mut call, method, &arguments).await {
-                // Only this refusal is certain to have changed nothing.
+                // Only a rate limit is safe to retry: it is certain to have changed nothing.
                 Err(SlackError(error)) if error.status == StatusCode::TOO_MANY_REQUESTS => {
-                    sleep(pause_after(&error, until).ok_or(SlackError(error))?).await;
+                    let Some(pause) = pause_after(&error, until) else {
+                        return Err(SlackError(error));
+                    };
+                    sleep(pause).await;
                 }
                 outcome => break outcome,
             }
@@ -221,22 +259,24 @@ async fn call_method(mut client: Client, method: &str, head: &Parts, body: Reque
     note_refusal(&mut call, method, outcome).await
 }
 
-/// Records the error or warning of an outcome, if it has one, and returns the outcome. `what` names the call.
+/// Records the error or warning of an outcome, if it has one, and returns the outcome unchanged.
+/// `operation` is the method's name, or says what else the app did.
 ///
-/// Programs such as Alertmanager hide errors, so administrators get to see the last one.
-async fn note_refusal(call: &mut Call, what: &str, outcome: Outcome) -> Outcome {
+/// Programs such as Alertmanager hide errors, so administrators get to see each app's last one.
+async fn note_refusal(call: &mut Call, operation: &str, outcome: Outcome) -> Outcome {
     // Only the code is recorded, because the reason might name a private room.
     let code = match &outcome {
         Err(SlackError(error)) => Some(error.code),
         Ok(response) => response["warning"].as_str(),
     };
     if let Some(code) = code {
-        let what: String = what.chars().take(NOTED_CHARS_MAX).collect();
-        _ = call.feature(NoteAppRefusal::new(format!("{what}: {code}"))).await;
+        let operation: String = operation.chars().take(NOTED_CHARS_MAX).collect();
+        _ = call.feature(NoteAppRefusal::new(format!("{operation}: {code}"))).await;
     }
     outcome
 }
 
+/// Runs the method with this name once.
 async fn dispatch(
     client: &Client,
     call: &mut Call,
@@ -248,6 +288,7 @@ async fn dispatch(
         "team.info" => users::team(client, call).await,
         "apps.connections.open" => {
             let url = Link::make(client, Purpose::Socket).await?;
+            // This turns `http://` into `ws://`, and `https://` into `wss://`.
             Ok(json!({ "url": url.replacen("http", "ws", 1) }))
         }
         "chat.postMessage" => chat::post_message(call, arguments).await,
@@ -259,19 +300,21 @@ async fn dispatch(
         "chat.scheduledMessages.list" => scheduled::list(call, arguments).await,
         "chat.deleteScheduledMessage" => scheduled::cancel(call, arguments).await,
         "chat.startStream" => streams::start(call, arguments).await,
+        // The flag says whether this is the stream's last piece.
         "chat.appendStream" => streams::append(call, arguments, false).await,
         "chat.stopStream" => streams::append(call, arguments, true).await,
         "assistant.threads.setStatus" => streams::set_status(call, arguments).await,
+        // The flag says whether the dialog goes on top of those that are open.
         "views.open" => views::open(call, arguments, false).await,
         "views.push" => views::open(call, arguments, true).await,
         "views.update" => views::update(call, arguments).await,
         "views.publish" => views::publish(call, arguments).await,
-        "reactions.add" => marks::react(call, arguments, true).await,
-        "reactions.remove" => marks::react(call, arguments, false).await,
-        "reactions.get" => marks::reactions(client, call, arguments).await,
-        "pins.add" => marks::pin(call, arguments, true).await,
-        "pins.remove" => marks::pin(call, arguments, false).await,
-        "pins.list" => marks::pins(client, call, arguments).await,
+        "reactions.add" => marks::react(call, arguments, MarkChange::Add).await,
+        "reactions.remove" => marks::react(call, arguments, MarkChange::Remove).await,
+        "reactions.get" => marks::get_reactions(client, call, arguments).await,
+        "pins.add" => marks::pin(call, arguments, MarkChange::Add).await,
+        "pins.remove" => marks::pin(call, arguments, MarkChange::Remove).await,
+        "pins.list" => marks::list_pins(client, call, arguments).await,
         "users.info" => users::info(call, arguments).await,
         "users.list" => users::list(call, arguments).await,
         "users.profile.get" => users::profile(call, arguments).await,
@@ -279,8 +322,8 @@ async fn dispatch(
         "bots.info" => users::bot(call, arguments).await,
         "usergroups.list" => users::groups(call, arguments).await,
         "usergroups.users.list" => users::group_members(call, arguments).await,
-        "users.conversations" => conversations::list(call, arguments, true).await,
-        "conversations.list" => conversations::list(call, arguments, false).await,
+        "users.conversations" => conversations::list(call, arguments, Listing::Joined).await,
+        "conversations.list" => conversations::list(call, arguments, Listing::Visible).await,
         "conversations.info" => conversations::info(call, &arguments.required("channel")?).await,
         "conversations.members" => conversations::members(call, arguments).await,
         "conversations.open" => conversations::open(call, arguments).await,

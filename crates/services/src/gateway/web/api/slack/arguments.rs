@@ -1,4 +1,9 @@
-//! A call's arguments, from its query and its form or JSON. Unknown ones are ignored.
+//! The arguments of a call to one of Slack's methods.
+//!
+//! An app can send them in the URL's query, in a URL-encoded form, or in a JSON body. [`Arguments`]
+//! merges these into one JSON object. A query or a form has only strings, so the getters accept a
+//! value both as JSON and as text: `{"limit": 5}` and `limit=5` mean the same. Arguments that a
+//! method doesn't read are ignored.
 
 use hyper::http::request::Parts;
 use serde_json::{Map, Value};
@@ -6,12 +11,14 @@ use serde_json::{Map, Value};
 use super::super::input::RequestBody;
 use super::SlackError;
 
-/// The largest body. It fits 50 full blocks, encoded as a form.
+/// The size limit of a body. It fits a message with 50 full blocks, which is Slack's limit, encoded
+/// as a form.
 const BODY_BYTES_MAX: usize = 512 << 10;
 /// The size of a page if the call has no valid `limit`.
 const LIMIT_DEFAULT: u32 = 100;
-/// The arguments that are arrays, which a form has as JSON text. Each has the error code for a malformed value.
-const NESTED: [(&str, &str); 4] = [
+/// The arguments that are arrays, which a form has as JSON text. Each pair is the name of an
+/// argument, and the error code for a malformed value.
+const ARRAY_ARGUMENTS: [(&str, &str); 4] = [
     ("chunks", "invalid_chunks"),
     ("blocks", "invalid_blocks_format"),
     ("attachments", "invalid_attachments"),
@@ -22,17 +29,19 @@ const NESTED: [(&str, &str); 4] = [
 pub(super) struct Arguments(pub(super) Value);
 
 impl Arguments {
+    /// Reads a request's body, and combines it with the query.
     pub(super) async fn read(head: &Parts, body: RequestBody) -> Result<Self, SlackError> {
         let body = body.read_all(BODY_BYTES_MAX).await?;
         Self::parse(head.uri.query().unwrap_or_default(), &body)
     }
 
-    /// Combines a query and a body, whose arguments take precedence.
+    /// Combines a query and a body. If both have an argument, the body's value wins.
     pub(super) fn parse(query: &str, body: &[u8]) -> Result<Self, SlackError> {
         let mut fields = Map::new();
         add_form_fields(&mut fields, query.as_bytes());
 
-        // Senders set `Content-Type` carelessly, so the first character decides whether the body is JSON.
+        // Senders set `Content-Type` carelessly, so the first character decides whether the body is
+        // JSON. An array counts too, so that it is reported as `invalid_json`.
         if let Some(b'{' | b'[') = body.trim_ascii_start().first() {
             let object = serde_json::from_slice::<Map<String, Value>>(body)
                 .map_err(|error| SlackError::new("invalid_json", error.to_string()))?;
@@ -41,11 +50,12 @@ impl Arguments {
             add_form_fields(&mut fields, body);
         }
 
-        decode_nested(&mut fields)?;
+        decode_arrays(&mut fields)?;
         Ok(Self(fields.into()))
     }
 
-    /// A string, number or boolean as text. An empty string counts as missing.
+    /// The argument as text, if it is a string, number or boolean. An empty string counts as
+    /// missing.
     pub(super) fn text(&self, name: &str) -> Option<String> {
         match &self.0[name] {
             Value::String(text) if !text.is_empty() => Some(text.clone()),
@@ -54,7 +64,7 @@ impl Arguments {
         }
     }
 
-    /// A JSON object, which a form has as a string.
+    /// The argument as a JSON object, which a form has as JSON text. Anything else is an error.
     pub(super) fn object(&self, name: &str) -> Result<Value, SlackError> {
         let value = match &self.0[name] {
             Value::String(json) => serde_json::from_str(json).unwrap_or_default(),
@@ -67,18 +77,17 @@ impl Arguments {
         Ok(value)
     }
 
-    /// The strings of a list, which can be an array, an array as JSON text, or a text with commas.
+    /// The strings of a list argument. It can be a JSON array, that array as text (`["a","b"]`), or
+    /// a text with commas (`a,b`). A missing argument is an empty list.
     pub(super) fn items(&self, name: &str) -> Vec<String> {
         let text = self.text(name).unwrap_or_default();
-        let json =
-            serde_json::from_str(&text).or_else(|_| serde_json::from_value(self.0[name].clone()));
-        json.unwrap_or_else(|_| {
-            text.split(',')
-                .map(str::trim)
-                .filter(|item| !item.is_empty())
-                .map(str::to_owned)
-                .collect()
-        })
+        if let Ok(items) = serde_json::from_str::<Vec<String>>(&text) {
+            return items;
+        }
+        if let Ok(items) = serde_json::from_value::<Vec<String>>(self.0[name].clone()) {
+            return items;
+        }
+        text.split(',').map(str::trim).filter(|item| !item.is_empty()).map(str::to_owned).collect()
     }
 
     /// Like [`Self::text`], but a missing argument is an error.
@@ -92,7 +101,7 @@ impl Arguments {
         self.text(name).is_some_and(|text| text == "1" || text.eq_ignore_ascii_case("true"))
     }
 
-    /// The size of a page, at most `max`.
+    /// The page size that the argument `limit` asks for, or else the default. It is at most `max`.
     pub(super) fn limit(&self, max: u32) -> u32 {
         self.text("limit")
             .and_then(|text| text.parse().ok())
@@ -109,9 +118,10 @@ fn add_form_fields(fields: &mut Map<String, Value>, form: &[u8]) {
     }
 }
 
-/// Decodes the [`NESTED`] arguments that were sent as text, and checks that each is an array or `null`.
-fn decode_nested(fields: &mut Map<String, Value>) -> Result<(), SlackError> {
-    for (name, code) in NESTED {
+/// Decodes the [`ARRAY_ARGUMENTS`] that were sent as text, and checks that each is an array or
+/// `null`.
+fn decode_arrays(fields: &mut Map<String, Value>) -> Result<(), SlackError> {
+    for (name, code) in ARRAY_ARGUMENTS {
         let Some(value) = fields.get_mut(name) else { continue };
         let not_an_array = || SlackError::new(code, format!("`{name}` must be a JSON array"));
         if let Value::String(json) = value {

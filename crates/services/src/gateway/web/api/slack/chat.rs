@@ -1,4 +1,11 @@
-//! The methods that post, change and delete messages.
+//! Slack's `chat.*` methods that post, edit and delete messages, and that make links to them.
+//!
+//! A call names a conversation in its argument `channel`, and a message by its timestamp, or `ts`.
+//! Here a `ts` is derived from the message's ID, as `ids` explains. [`Content`] is what the call
+//! wants the message to show.
+//!
+//! Other methods share two parts of this file: [`destination`] and [`post`] send a message, and
+//! [`Subject`] is an existing message that a call acts on.
 
 use std::sync::Arc;
 
@@ -18,26 +25,34 @@ use super::content::Content;
 use super::ids::{self, channel_id, find_channel, find_message, ts};
 use super::{Arguments, Client, Outcome, SlackError, objects};
 
-/// The least distance between the IDs of two edits. A `ts` leaves out an ID's last bits, and must differ too.
+/// The least distance between the IDs of two edits of a message. A `ts` leaves out an ID's lowest
+/// bits, so a much smaller step could give both edits the same `ts`.
 const EDIT_ID_STEP: u128 = 1 << 40;
-/// The bits of that distance that are random.
+/// The mask for the random bits that are added to [`EDIT_ID_STEP`], so that concurrent edits get
+/// different IDs.
 const EDIT_ID_RANDOM_BITS: u128 = 0xffff_ffff;
 
-/// Where a message goes, given its `thread_ts`. Also returns the extras that make it a reply, if it is one.
+/// Works out where a new message goes: into the thread that the argument `thread_ts` names, or else
+/// into the conversation itself. Returns that destination, and the extras that make the message a
+/// reply if it is one.
 pub(super) async fn destination(
     call: &mut Call,
     conversation: Conversation,
     arguments: &Arguments,
 ) -> Result<(Destination, Extras), SlackError> {
     let mut reply = None;
-    if let Some(ts) = arguments.text("thread_ts") {
-        let (parent, message) = ids::find_in_thread(call, &conversation, &ts).await?;
-        let parents_reply = message.and_then(|message| message.event.details().reply);
+    if let Some(thread_ts) = arguments.text("thread_ts") {
+        let (parent, parent_entry) = ids::find_in_thread(call, &conversation, &thread_ts).await?;
+        // If the parent is itself a reply, the new message joins the parent's thread.
+        let parents_reply = parent_entry.and_then(|entry| entry.event.details().reply);
         reply = Some(Reply::to(parent, parents_reply));
     }
 
-    let mut extras = Extras::new(reply, None);
+    let file = None;
+    let mut extras = Extras::new(reply, file);
     extras.is_thread_only = reply.is_some() && !arguments.flag("reply_broadcast");
+
+    // The message has neither an idempotency key nor an ID that was chosen in advance.
     Ok((Destination { conversation, reply, key: None, id: None }, extras))
 }
 
@@ -63,80 +78,92 @@ pub(super) async fn post(
     Ok(content.warn(json!({ "channel": channel, "ts": ts(sent.mid), "message": message })))
 }
 
+/// `chat.postMessage`: posts a message.
 pub(super) async fn post_message(call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let content = Content::of(call, &arguments.0).await?;
     post(call, conversation, &content, arguments).await
 }
 
-/// Shows a message to only one user in a conversation.
+/// `chat.postEphemeral`: shows a message to only one user in a conversation. chatty calls this a
+/// private reply, and doesn't store it.
 pub(super) async fn post_ephemeral(call: &mut Call, arguments: &Arguments) -> Outcome {
     let channel = arguments.required("channel")?;
     let user = ids::account(&arguments.required("user")?)?;
     let room = match find_channel(call, &channel).await {
-        Ok(Conversation { id, .. }) => {
-            let is_direct = id == RoomId::direct(call.account(), user);
-            let is_member = move |replica: &Replica| replica.memberships(user).contains(&id);
-            if !is_direct && !inspect(&call.gateway, is_member).await? {
+        Ok(Conversation { id: room, .. }) => {
+            let is_direct = room == RoomId::direct(call.account(), user);
+            let check_membership =
+                move |replica: &Replica| replica.memberships(user).contains(&room);
+            if !is_direct && !inspect(&call.gateway, check_membership).await? {
                 return Err(SlackError::new("user_not_in_channel", "that user would not see it"));
             }
-            id
+            room
         }
-        // This may answer a command in a room that the app can't see. Only the core knows that, so it decides.
+        // The app may be answering a command in a room that it can't see. Only the core knows
+        // whether it is, so any well-formed room ID (`C…`) is passed on for the core to check.
         Err(error) => ids::decode('C', &channel).map(RoomId::new).ok_or(error)?,
     };
 
     let content = Content::of(call, &arguments.0).await?;
-    let id = call.new_mid()?;
-    content.reply_privately(call, user, room, id).await?;
-    Ok(content.warn(json!({ "message_ts": ts(id) })))
+    let reply_id = call.new_mid()?;
+    content.reply_privately(call, user, room, reply_id).await?;
+    Ok(content.warn(json!({ "message_ts": ts(reply_id) })))
 }
 
-/// A message that a call refers to.
+/// An existing message that a call acts on.
 pub(super) struct Subject {
     pub(super) conversation: Conversation,
+    /// The message's room, author and ID.
     pub(super) message: Identity,
+    /// The message's timeline entry, with its current text, edit and reactions.
     pub(super) entry: Line,
 }
 
 impl Subject {
-    /// Finds the message whose timestamp is in the argument `name`, in the conversation of the argument `channel`.
+    /// Finds the message whose timestamp is in the argument named `ts_argument`, in the
+    /// conversation that the argument `channel` names.
     pub(super) async fn find(
         call: &mut Call,
         arguments: &Arguments,
-        name: &str,
+        ts_argument: &str,
     ) -> Result<Self, SlackError> {
         let conversation = find_channel(call, &arguments.required("channel")?).await?;
         let (message, entry) =
-            find_message(call, &conversation, &arguments.required(name)?).await?;
+            find_message(call, &conversation, &arguments.required(ts_argument)?).await?;
         Ok(Self { conversation, message, entry })
     }
 
-    /// Finds the message in the argument `ts`. If it is not the app's own, this fails with the error `code`.
+    /// Finds the message whose timestamp is in the argument `ts`. Fails with `error_code` if the
+    /// message is not the app's own.
     pub(super) async fn own(
         call: &mut Call,
         arguments: &Arguments,
-        code: &'static str,
+        error_code: &'static str,
     ) -> Result<Self, SlackError> {
         let subject = Self::find(call, arguments, "ts").await?;
         if subject.message.account != call.account() {
-            return Err(SlackError::new(code, "an app can only change its own messages"));
+            return Err(SlackError::new(error_code, "an app can only change its own messages"));
         }
         Ok(subject)
     }
 
     /// Edits the message, and returns the ID of the edit.
     pub(super) async fn edit(&self, call: &mut Call, edit: EditAsApp) -> Result<Mid, SlackError> {
-        let last_edit = self.entry.event.details().annotations.and_then(|state| state.edit);
+        let last_edit =
+            self.entry.event.details().annotations.and_then(|annotations| annotations.edit);
         let mut mid = call.new_mid()?;
 
-        // The ID must be above that of the last edit, which may be from the same millisecond or from a faster clock.
+        // Of two edits, the one with the greater ID wins. A fresh ID may be too low, because the
+        // last edit can be from the same millisecond, or from a server whose clock is ahead.
         if let Some(last_edit) = last_edit {
             let distance = EDIT_ID_STEP | (mid.bits() & EDIT_ID_RANDOM_BITS);
-            mid = mid.max(Mid::new(last_edit.mid.bits().saturating_add(distance)));
+            let after_last_edit = Mid::new(last_edit.mid.bits().saturating_add(distance));
+            mid = mid.max(after_last_edit);
         }
 
         let items = call.feature_as(mid, edit).await?;
+        // Wait for replication. Slack's responses have no field for the result.
         call.level_after(items).await;
         Ok(mid)
     }
@@ -147,6 +174,7 @@ impl Subject {
     }
 }
 
+/// `chat.update`: replaces the content of one of the app's messages.
 pub(super) async fn update(call: &mut Call, arguments: &Arguments) -> Outcome {
     let subject = Subject::own(call, arguments, "cant_update_message").await?;
     let content = Content::of(call, &arguments.0).await?;
@@ -161,12 +189,14 @@ pub(super) async fn update(call: &mut Call, arguments: &Arguments) -> Outcome {
     Ok(content.warn(response))
 }
 
+/// `chat.delete`: deletes one of the app's messages.
 pub(super) async fn delete(call: &mut Call, arguments: &Arguments) -> Outcome {
     let subject = Subject::own(call, arguments, "cant_delete_message").await?;
     call.change(DeleteMessage::new(subject.message)).await?;
     Ok(subject.response())
 }
 
+/// `chat.getPermalink`: returns the URL that opens a message in the web app.
 pub(super) async fn permalink(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
     let Subject { conversation, message, .. } =
         Subject::find(call, arguments, "message_ts").await?;

@@ -1,7 +1,16 @@
-//! Converts the arguments of a call into the content of a message.
+//! Converts the arguments of an app's call into the [`Content`] of a message.
 //!
-//! An app's blocks and attachments become a [`Layout`]. For clients that can't draw a layout, they also become a text in
-//! Markdown and a list of buttons. If the layout can't be made, only those are stored, and the app gets a warning.
+//! An app describes a message with a `text` in *mrkdwn* (Slack's own markup), with `blocks`
+//! (sections, buttons, menus and so on), and with `attachments` (the format that preceded blocks).
+//! Those arguments together are the *payload*. Instead of a payload, an app can send a
+//! `markdown_text`.
+//!
+//! Blocks and attachments become a [`Layout`]. For clients that can't draw a layout, they also
+//! become a text in Markdown and a list of buttons. If the layout is invalid or too large, only the
+//! text and the buttons are stored, and the app gets a warning.
+//!
+//! Apps refer to users and rooms by Slack's IDs, as in `<@U123>`. So the conversion starts by
+//! looking up the names for those IDs, which it keeps in a [`Directory`].
 
 use std::collections::BTreeSet;
 
@@ -23,16 +32,19 @@ use super::{SlackError, ids, users};
 
 /// The bytes that a message needs besides its text and its buttons.
 const OVERHEAD_BYTES: usize = 1024;
-/// The most users and rooms whose names are looked up for one message.
+/// The most IDs whose names are looked up for one message.
 const NAMES_MAX: usize = 200;
 
 /// What an app wants a message to show.
 #[derive(Default)]
 pub(super) struct Content {
+    /// The whole message as Markdown, including the words of its blocks.
     pub(super) text: String,
+    /// The buttons for clients that can't draw the layout.
     pub(super) buttons: Vec<Button>,
+    /// The blocks and attachments. `None` if there are none, or if they are only stored as text.
     pub(super) layout: Option<Layout>,
-    /// Why the blocks are only stored as text, if they couldn't be made into a layout.
+    /// Why the blocks are only stored as text, if they are.
     pub(super) warning: Option<String>,
 }
 
@@ -50,15 +62,16 @@ fn pick(arguments: &Value, keys: &[&str]) -> Value {
 /// Whether a message has attachments and no blocks, and its `text` only repeats those attachments.
 fn text_repeats_attachments(arguments: &Value, directory: &Directory) -> bool {
     let as_markdown = |key: &str| payload_text_with(&pick(arguments, &[key]), &directory.names);
-    list(arguments, "blocks").next().is_none()
-        && list(arguments, "attachments").next().is_some()
+    array_items(arguments, "blocks").next().is_none()
+        && array_items(arguments, "attachments").next().is_some()
         && letters(&as_markdown("text")).eq(letters(&as_markdown("attachments")))
 }
 
-/// The part of a call's arguments that is shown, with IDs for its blocks.
-fn shown_part(arguments: &Value, directory: &Directory) -> Value {
-    // A message that has only attachments is read back with those as its text. If an app sends that text back in an
-    // update, it must not be shown in addition to them.
+/// Extracts the payload from a call's arguments, and gives an ID to each block and control that has
+/// none. The argument `mrkdwn` says whether `text` has markup.
+fn payload_of(arguments: &Value, directory: &Directory) -> Value {
+    // When an app reads a message that has only attachments, it gets their words as the `text`. If
+    // it sends that text back in an update, the words must not be shown twice.
     let mut payload = if text_repeats_attachments(arguments, directory) {
         pick(arguments, &["mrkdwn", "blocks", "attachments"])
     } else {
@@ -68,31 +81,37 @@ fn shown_part(arguments: &Value, directory: &Directory) -> Value {
     payload
 }
 
-/// A message as Markdown. Its blocks replace its `text`, unless the `text` mentions someone whom the blocks don't.
+/// A payload as Markdown. As in Slack, blocks replace the `text`. But if the `text` mentions
+/// someone whom the blocks don't, it is kept above them, so that the user is notified.
 fn payload_markdown(payload: &Value, directory: &Directory) -> String {
     let shown = payload_text_with(payload, &directory.names);
-    let fallback = payload["text"].as_str().unwrap_or_default();
-    let as_text = |mrkdwn: &str| payload_text_with(&json!({ "text": mrkdwn }), &directory.names);
+    let text_argument = payload["text"].as_str().unwrap_or_default();
+    let to_markdown =
+        |mrkdwn: &str| payload_text_with(&json!({ "text": mrkdwn }), &directory.names);
 
-    // Slack writes a mention between angle brackets, as in `<@U123>`.
-    let references =
-        fallback.split_inclusive('>').filter_map(|part| Some(&part[part.rfind('<')?..]));
-    let mut mentions = references.map(as_text).filter(|text| text.starts_with('@'));
+    // Slack writes mentions and links between angle brackets, as in `<@U123>`. Cut the text after
+    // each `>`, and keep each part from its last `<` on. In Markdown, a mention starts with `@`.
+    let references = text_argument.split_inclusive('>').filter_map(|part| {
+        let start = part.rfind('<')?;
+        Some(&part[start..])
+    });
+    let mut mentions = references.map(to_markdown).filter(|text| text.starts_with('@'));
     if mentions.all(|mention| shown.contains(&mention)) {
         shown
     } else {
-        format!("{}\n{shown}", as_text(fallback))
+        format!("{}\n{shown}", to_markdown(text_argument))
     }
 }
 
-/// A message's text, from its `markdown_text` or else from its payload. If that is blank, the buttons' labels replace it.
+/// A message's text: the call's `markdown_text` if it has one, or else the payload as Markdown. If
+/// the result is blank, the buttons' labels replace it.
 fn message_text(
-    markdown: Option<&str>,
+    markdown_text: Option<&str>,
     payload: &Value,
     buttons: &[Button],
     directory: &Directory,
 ) -> String {
-    let text = match markdown {
+    let text = match markdown_text {
         Some(markdown) => markdown_with(markdown, &directory.names),
         None => payload_markdown(payload, directory),
     };
@@ -105,23 +124,26 @@ fn message_text(
 }
 
 impl Content {
-    /// Converts the arguments of a call, after looking up the names of the users and rooms that they refer to.
+    /// Converts the arguments of a call, after looking up the names of the users and rooms that
+    /// they refer to.
     pub(super) async fn of(call: &mut Call, arguments: &Value) -> Result<Self, SlackError> {
-        let shown = ["text", "markdown_text", "blocks", "attachments"]
+        let json_with_ids = ["text", "markdown_text", "blocks", "attachments"]
             .map(|key| arguments[key].to_string())
             .concat();
-        let directory = directory(call, &shown).await?;
+        let directory = directory(call, &json_with_ids).await?;
         Self::convert(arguments, &directory)
     }
 
-    /// Fails if there is nothing to show, or if it doesn't fit into a message.
+    /// Converts the arguments with the names in `directory`. Fails if there is nothing to show, or
+    /// if the content doesn't fit into a message.
     fn convert(arguments: &Value, directory: &Directory) -> Result<Self, SlackError> {
-        let payload = shown_part(arguments, directory);
-        let markdown = arguments["markdown_text"].as_str();
-        let mut buttons = buttons(&payload);
-        let mut text = message_text(markdown, &payload, &buttons, directory);
+        let payload = payload_of(arguments, directory);
+        let markdown_text = arguments["markdown_text"].as_str();
+        let mut buttons = buttons_in(&payload);
+        let mut text = message_text(markdown_text, &payload, &buttons, directory);
 
-        // Blocks can have more buttons than the clients of 0.4.0 get.
+        // A layout can have more buttons than the separate list can hold. That list is for clients
+        // that can't draw layouts, so drop buttons from its end until it fits.
         let has_all_buttons = button::fit(&buttons);
         buttons.truncate(BUTTONS_MAX);
         while !button::fit(&buttons) {
@@ -129,14 +151,16 @@ impl Content {
         }
 
         let used_bytes = text.len() + to_bytes(&buttons).len();
-        let converted = match markdown {
+        let layout_result = match markdown_text {
             Some(_) => Ok(None),
             None => message_layout(&payload, directory, used_bytes),
         };
-        let (layout, warning) = match converted {
+        let (layout, warning) = match layout_result {
             Ok(layout) => (layout, None),
             Err(error) => (None, Some(error.to_string())),
         };
+
+        // A message needs some text. If it has only controls, use the first one's label.
         if text.is_empty()
             && let Some(control) = layout.iter().flat_map(Layout::controls).next()
         {
@@ -146,8 +170,8 @@ impl Content {
         Self { text, buttons, layout, warning }.checked(has_all_buttons, used_bytes)
     }
 
-    /// Checks that this can be sent. `has_all_buttons` is false if buttons were dropped, and `used_bytes` is the size of
-    /// the text and the buttons.
+    /// Returns this content if it can be sent. `has_all_buttons` is false if buttons were dropped
+    /// from the list, and `used_bytes` is the size of the text and the buttons.
     fn checked(self, has_all_buttons: bool, used_bytes: usize) -> Result<Self, SlackError> {
         if self.text.is_empty() {
             let advice = "send `text`, `blocks` or `attachments` with something to show";
@@ -165,14 +189,16 @@ impl Content {
             return Err(SlackError::new("invalid_blocks", self.warning.unwrap_or(reason)));
         }
 
-        if self.text.len() > TEXT_BYTES_MAX || used_bytes > BODY_BYTES_MAX + 1 - OVERHEAD_BYTES {
+        // `used_bytes` includes the byte that even an empty list of buttons takes, hence the 1.
+        let used_bytes_max = BODY_BYTES_MAX + 1 - OVERHEAD_BYTES;
+        if self.text.len() > TEXT_BYTES_MAX || used_bytes > used_bytes_max {
             let reason = format!("a text and its buttons can have {TEXT_BYTES_MAX} bytes");
             return Err(SlackError::new("msg_too_long", reason));
         }
         Ok(self)
     }
 
-    /// Adds the warning to a response, if there is one.
+    /// Returns a method's response with this content's warning added, if it has one.
     pub(super) fn warn(&self, mut response: Value) -> Value {
         if let Some(reason) = &self.warning {
             let code = "blocks_shown_as_text";
@@ -191,7 +217,8 @@ impl Content {
         edit
     }
 
-    /// Shows this content to one user, instead of any earlier reply with this ID.
+    /// Shows this content to one user, in place of any earlier private reply with this ID. Empty
+    /// content only removes the earlier reply.
     pub(super) async fn reply_privately(
         &self,
         call: &mut Call,
@@ -202,24 +229,30 @@ impl Content {
         let reply = ReplyPrivately::new(user, room, id, self.text.clone(), self.buttons.clone());
         call.feature(reply).await?;
 
+        // A private reply has no field for a layout, so the layout follows as a view.
         if let Some(layout) = self.layout.clone() {
-            let view = ViewContent::new(room, ViewPlace::Reply(id), 0, None, layout);
+            let version = 0;
+            let replaces_version = None;
+            let view =
+                ViewContent::new(room, ViewPlace::Reply(id), version, replaces_version, layout);
             call.feature(ShowView::new(user, view)).await?;
         }
         Ok(())
     }
 }
 
-/// The users, user groups and public rooms whose IDs occur in some JSON.
+/// Looks up the users, user groups and rooms whose Slack IDs occur in some JSON. A private room
+/// gets no name, so that a message doesn't reveal it.
 pub(super) async fn directory(call: &mut Call, json: &str) -> Result<Directory, SlackError> {
-    let mentioned = ids_in(json);
+    let slack_ids = ids_in(json);
     let mut directory = Directory::default();
-    if mentioned.is_empty() {
+    if slack_ids.is_empty() {
         return Ok(directory);
     }
 
-    // An app that can only post can't list the user groups, so an error is ignored.
-    if mentioned.iter().any(|id| id.starts_with('S'))
+    // A user group's ID (`S…`) is a hash of its name, so all groups have to be listed. An app that
+    // may only post can't list them, so an error is ignored.
+    if slack_ids.iter().any(|id| id.starts_with('S'))
         && let Ok(groups) = users::all_groups(call).await
     {
         for group in groups {
@@ -229,7 +262,7 @@ pub(super) async fn directory(call: &mut Call, json: &str) -> Result<Directory, 
 
     let app = call.account();
     let filled = inspect(&call.gateway, move |replica| {
-        for id in mentioned {
+        for id in slack_ids {
             if let Some(room) = ids::decode('C', &id).map(RoomId::new) {
                 directory.ids.insert(id.clone(), room.to_string());
                 if !replica.is_private_room(room) {
@@ -255,35 +288,39 @@ fn ids_in(json: &str) -> BTreeSet<String> {
 }
 
 /// The items of the array at `key`, or nothing if there is no such array.
-fn list<'a>(object: &'a Value, key: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
+fn array_items<'a>(object: &'a Value, key: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
     object[key].as_array().into_iter().flatten()
 }
 
-/// A string, or the text of a text object.
-fn text(value: &Value) -> String {
+/// The text of a value that is either a string or an object with a `text`. It is empty for any
+/// other value.
+fn text_of(value: &Value) -> String {
     value.as_str().or_else(|| value["text"].as_str()).unwrap_or_default().to_owned()
 }
 
-/// The buttons of a payload: first those in blocks, and then the attachments' `actions`, which are an older format.
-fn buttons(payload: &Value) -> Vec<Button> {
+/// The buttons of a payload: first those in blocks, and then those in the attachments' `actions`,
+/// which are an older format.
+fn buttons_in(payload: &Value) -> Vec<Button> {
     let mut buttons = Vec::new();
-    let attached_blocks =
-        list(payload, "attachments").flat_map(|attachment| list(attachment, "blocks"));
-    for block in list(payload, "blocks").chain(attached_blocks) {
-        let elements = list(block, "elements").chain([&block["accessory"]]);
+    let attached_blocks = array_items(payload, "attachments")
+        .flat_map(|attachment| array_items(attachment, "blocks"));
+    for block in array_items(payload, "blocks").chain(attached_blocks) {
+        // A block has its buttons in a row of `elements`, or has one beside its text as the
+        // `accessory`.
+        let elements = array_items(block, "elements").chain([&block["accessory"]]);
         for element in elements.filter(|element| is_action_button(element)) {
             let mut button = button_of(element);
-            button.block_id = text(&block["block_id"]);
-            button.action_id = text(&element["action_id"]);
+            button.block_id = text_of(&block["block_id"]);
+            button.action_id = text_of(&element["action_id"]);
             buttons.push(button);
         }
     }
 
-    for attachment in list(payload, "attachments") {
-        for action in list(attachment, "actions").filter(|action| is_action_button(action)) {
+    for attachment in array_items(payload, "attachments") {
+        for action in array_items(attachment, "actions").filter(|action| is_action_button(action)) {
             let mut button = button_of(action);
-            button.block_id = text(&attachment["callback_id"]);
-            button.action_id = text(&action["name"]);
+            button.block_id = text_of(&attachment["callback_id"]);
+            button.action_id = text_of(&action["name"]);
             button.is_legacy = true;
             buttons.push(button);
         }
@@ -291,25 +328,27 @@ fn buttons(payload: &Value) -> Vec<Button> {
     buttons
 }
 
-/// Whether an element is a button without a URL. One with a URL becomes a link in the text instead.
+/// Whether an element is a button without a URL. A button with a URL becomes a link in the text
+/// instead.
 fn is_action_button(element: &Value) -> bool {
-    element["type"] == "button" && text(&element["url"]).is_empty()
+    element["type"] == "button" && text_of(&element["url"]).is_empty()
 }
 
-/// A button with the fields that both formats have in common.
+/// Converts an element to a button, with the fields that blocks and attachments have in common.
 fn button_of(element: &Value) -> Button {
     let mut button = Button::default();
-    button.label = text(&element["text"]);
-    button.value = text(&element["value"]);
+    button.label = text_of(&element["text"]);
+    button.value = text_of(&element["value"]);
     button.style = match element["style"].as_str() {
         Some("primary") => ButtonStyle::Primary,
         Some("danger") => ButtonStyle::Danger,
         _ => ButtonStyle::Plain,
     };
 
+    // `confirm` describes a dialog that the user must accept before the click counts.
     let confirm = &element["confirm"];
     if confirm.is_object() {
-        let question = format!("{} {}", text(&confirm["title"]), text(&confirm["text"]));
+        let question = format!("{} {}", text_of(&confirm["title"]), text_of(&confirm["text"]));
         button.question = if question.trim().is_empty() {
             format!("{}?", button.label)
         } else {

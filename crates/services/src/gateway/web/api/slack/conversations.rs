@@ -1,5 +1,13 @@
-//! The `conversations.*` methods that list, describe and change rooms and direct conversations. Slack calls both
-//! channels. The methods that read their messages are in `history`.
+//! Slack's `conversations.*` methods that list, describe and change rooms and direct conversations.
+//! The methods that read their messages are in `history`.
+//!
+//! Slack calls every kind of conversation a *channel*. Its ID begins with `C` for a room, and with
+//! `D` for a direct conversation. Slack calls a direct conversation an `im`, and a group
+//! conversation, which is a room in chatty, an `mpim`.
+//!
+//! The methods that change something call `level_after` or `change`, which wait until the change is
+//! replicated or overdue. They ignore which of the two it was, because Slack's responses have no
+//! field for that.
 
 use std::collections::BTreeSet;
 
@@ -21,11 +29,13 @@ const PAGE_MAX: u32 = 1000;
 /// The most users that one call adds to a room, as in Slack.
 const INVITED_MAX: usize = 100;
 
-/// Slack's conversation. A field for which chatty has nothing keeps its default.
+/// A conversation in Slack's JSON. A field for which chatty has nothing keeps its default.
 #[derive(Default, Serialize)]
 struct Channel {
     id: String,
+    /// When the room was created, in Unix seconds.
     created: u64,
+    /// When the room was created or its topic was last set, in Unix milliseconds as in Slack.
     updated: u64,
     is_channel: bool,
     is_group: bool,
@@ -37,6 +47,7 @@ struct Channel {
     is_org_shared: bool,
     is_ext_shared: bool,
     context_team_id: String,
+    /// `None` for a direct conversation.
     #[serde(flatten)]
     room: Option<Room>,
     /// The other user of a direct conversation.
@@ -52,6 +63,7 @@ struct Room {
     previous_names: Vec<String>,
     creator: String,
     is_general: bool,
+    /// Whether the app has joined the room.
     is_member: bool,
     is_pending_ext_shared: bool,
     unlinked: u32,
@@ -66,10 +78,12 @@ struct Room {
 struct Description {
     value: String,
     creator: String,
+    /// In Unix seconds.
     last_set: u64,
 }
 
 impl Channel {
+    /// Describes the app's direct conversation with a user.
     fn direct(call: &Call, user: AccountId) -> Self {
         Self {
             id: encode('D', user.bits()),
@@ -81,7 +95,8 @@ impl Channel {
         }
     }
 
-    async fn rooms(call: &Call, rooms: Vec<RoomInfo>) -> Result<Vec<Self>, ApiError> {
+    /// Describes rooms, with the details that only this server's replica of the data has.
+    async fn of_rooms(call: &Call, rooms: Vec<RoomInfo>) -> Result<Vec<Self>, ApiError> {
         let app = call.account();
         let team = team_id(call);
         inspect(&call.gateway, move |replica| {
@@ -95,6 +110,8 @@ impl Channel {
         .await
     }
 
+    /// Describes one room. `team` is Slack's ID for the cluster, and `is_member` says whether the
+    /// app has joined the room.
     fn of_room(replica: &Replica, info: RoomInfo, team: &str, is_member: bool) -> Self {
         let milestones = replica.room_milestones(info.id);
         let room = Room {
@@ -137,17 +154,19 @@ impl Channel {
     }
 }
 
-/// The response with one page of `entries`, sorted by ID, under the key `name`. The cursor for the next page is the ID
-/// of this page's last entry.
-pub(super) fn page(name: &str, mut entries: Vec<Value>, arguments: &Arguments) -> Value {
+/// The response with one page of `entries`, sorted by ID, under the key `list_key`. The call's
+/// `cursor` and `limit` select the page. A cursor is the ID of the previous page's last entry, and
+/// an empty one means that no page follows.
+pub(super) fn page(list_key: &str, mut entries: Vec<Value>, arguments: &Arguments) -> Value {
     let after = arguments.text("cursor").unwrap_or_default();
     let limit = arguments.limit(PAGE_MAX) as usize;
 
     entries.retain(|entry| entry_id(entry) > after);
     entries.sort_by_cached_key(entry_id);
-    let next = if entries.len() > limit { entry_id(&entries[limit - 1]) } else { String::new() };
+    let next_cursor =
+        if entries.len() > limit { entry_id(&entries[limit - 1]) } else { String::new() };
     entries.truncate(limit);
-    json!({ name: entries, "response_metadata": { "next_cursor": next } })
+    json!({ list_key: entries, "response_metadata": { "next_cursor": next_cursor } })
 }
 
 /// The ID of a list's entry, which is either a bare ID or an object with an `id`.
@@ -155,8 +174,17 @@ fn entry_id(entry: &Value) -> String {
     entry.as_str().or_else(|| entry["id"].as_str()).unwrap_or_default().to_owned()
 }
 
-/// `conversations.list`, or with `is_own` `users.conversations`, which leaves out the rooms that the app is not in.
-pub(super) async fn list(call: &mut Call, arguments: &Arguments, is_own: bool) -> Outcome {
+/// Which rooms a list of channels includes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Listing {
+    /// All rooms that the app can see, for `conversations.list`.
+    Visible,
+    /// Only the rooms that the app has joined, for `users.conversations`.
+    Joined,
+}
+
+/// Lists a page of the channels that have one of the types in the argument `types`.
+pub(super) async fn list(call: &mut Call, arguments: &Arguments, listing: Listing) -> Outcome {
     let mut types = arguments.items("types");
     if types.is_empty() {
         types.push("public_channel".into());
@@ -166,8 +194,9 @@ pub(super) async fn list(call: &mut Call, arguments: &Arguments, is_own: bool) -
     channels.retain(|channel| {
         let has_wanted_type = types.iter().any(|wanted| wanted == channel.kind());
         let is_member = channel.room.as_ref().is_none_or(|room| room.is_member);
+        let is_in_listing = is_member || listing == Listing::Visible;
         let is_excluded = channel.is_archived && arguments.flag("exclude_archived");
-        has_wanted_type && (is_member || !is_own) && !is_excluded
+        has_wanted_type && is_in_listing && !is_excluded
     });
     Ok(page("channels", channels.iter().map(|channel| json!(channel)).collect(), arguments))
 }
@@ -180,11 +209,11 @@ async fn visible_channels(call: &mut Call) -> Result<Vec<Channel>, SlackError> {
             rooms.extend(list.rooms);
         }
     }
-    let mut channels = Channel::rooms(call, rooms).await?;
+    let mut channels = Channel::of_rooms(call, rooms).await?;
 
     let app = call.account();
     let users = inspect(&call.gateway, move |replica| replica.correspondents(app)).await?;
-    for (user, _) in users {
+    for (user, _nick) in users {
         // The app's conversation with itself is where its unfinished uploads wait.
         if user != app {
             channels.push(Channel::direct(call, user));
@@ -193,15 +222,18 @@ async fn visible_channels(call: &mut Call) -> Result<Vec<Channel>, SlackError> {
     Ok(channels)
 }
 
+/// `conversations.info`: describes a channel. Several other methods respond with the same.
 pub(super) async fn info(call: &mut Call, channel: &str) -> Outcome {
     let conversation = find_channel(call, channel).await?;
     if let Target::Account(user) = conversation.target {
         return Ok(json!({ "channel": Channel::direct(call, user) }));
     }
     let room = call.find_room(&conversation.name).await?;
-    Ok(json!({ "channel": Channel::rooms(call, vec![room]).await?.pop() }))
+    let channel = Channel::of_rooms(call, vec![room]).await?.pop();
+    Ok(json!({ "channel": channel }))
 }
 
+/// `conversations.members`: lists a page of the IDs of a channel's members.
 pub(super) async fn members(call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let members = match conversation.target {
@@ -211,6 +243,7 @@ pub(super) async fn members(call: &mut Call, arguments: &Arguments) -> Outcome {
     Ok(page("members", members.into_iter().map(|user| user_id(user).into()).collect(), arguments))
 }
 
+/// A room's members, without the users who only watch it.
 async fn room_members(call: &mut Call, room: String) -> Result<Vec<AccountId>, SlackError> {
     let mut members = Vec::new();
     for item in call.request(|request| Who { request, room }.into()).await? {
@@ -221,6 +254,9 @@ async fn room_members(call: &mut Call, room: String) -> Result<Vec<AccountId>, S
     Ok(members)
 }
 
+/// `conversations.open`: describes the direct conversation with the one user in `users`, or else
+/// the channel in `channel`. Nothing is created, because a direct conversation starts with its
+/// first message.
 pub(super) async fn open(call: &mut Call, arguments: &Arguments) -> Outcome {
     match &arguments.items("users")[..] {
         [] => info(call, &arguments.required("channel")?).await,
@@ -232,7 +268,8 @@ pub(super) async fn open(call: &mut Call, arguments: &Arguments) -> Outcome {
     }
 }
 
-/// The name by which requests refer to the room in the argument `channel`.
+/// The string by which requests to the core refer to the room in the argument `channel`. Fails for
+/// a direct conversation.
 async fn room_argument(call: &mut Call, arguments: &Arguments) -> Result<String, SlackError> {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let room = conversation.target.room_name().map(str::to_owned);
@@ -241,9 +278,11 @@ async fn room_argument(call: &mut Call, arguments: &Arguments) -> Result<String,
     })
 }
 
+/// `conversations.join`: makes the app a member of a room.
 pub(super) async fn join(call: &mut Call, arguments: &Arguments) -> Outcome {
     let room = room_argument(call, arguments).await?;
     let mid = call.new_mid()?;
+    // `last: 0` asks for none of the room's history.
     let items = call
         .request(|request| Open { request, room, last: 0, mode: Mode::Join }.with_mid(request, mid))
         .await?;
@@ -251,6 +290,7 @@ pub(super) async fn join(call: &mut Call, arguments: &Arguments) -> Outcome {
     info(call, &arguments.required("channel")?).await
 }
 
+/// `conversations.leave`: ends the app's membership of a room.
 pub(super) async fn leave(call: &mut Call, arguments: &Arguments) -> Outcome {
     let room = room_argument(call, arguments).await?;
     let mid = call.new_mid()?;
@@ -261,9 +301,11 @@ pub(super) async fn leave(call: &mut Call, arguments: &Arguments) -> Outcome {
     Ok(json!({}))
 }
 
+/// `conversations.setTopic`: sets a room's topic, or clears it if the call has none.
 pub(super) async fn set_topic(call: &mut Call, arguments: &Arguments) -> Outcome {
     let room = room_argument(call, arguments).await?;
     let text = match arguments.text("topic") {
+        // The topic is in Slack's markup, so it is converted like a message's text.
         Some(topic) => Content::of(call, &json!({ "text": topic })).await?.text,
         None => String::new(),
     };
@@ -277,6 +319,7 @@ pub(super) async fn set_topic(call: &mut Call, arguments: &Arguments) -> Outcome
     info(call, &arguments.required("channel")?).await
 }
 
+/// `conversations.create`: creates a room.
 pub(super) async fn create(call: &mut Call, arguments: &Arguments) -> Outcome {
     let name = arguments.required("name")?;
     call.change(CreateAppRoom::new(name.clone(), arguments.flag("is_private")))
@@ -284,15 +327,18 @@ pub(super) async fn create(call: &mut Call, arguments: &Arguments) -> Outcome {
         .map_err(|error| SlackError::from(error).renamed("invalid_arguments", "invalid_name"))?;
 
     let room = call.find_room(&name).await?;
-    Ok(json!({ "channel": Channel::rooms(call, vec![room]).await?.pop() }))
+    let channel = Channel::of_rooms(call, vec![room]).await?.pop();
+    Ok(json!({ "channel": channel }))
 }
 
+/// `conversations.invite`: adds users to a room that the app has created.
 pub(super) async fn invite(call: &mut Call, arguments: &Arguments) -> Outcome {
     let channel = arguments.required("channel")?;
     let room = find_channel(call, &channel).await?.id;
     let users = invited_users(arguments)?;
 
-    // As in Slack, nobody is added unless everyone can be. Users who are already in the room don't keep the others out.
+    // As in Slack, nobody is added unless everyone can be, so check all users first. A user who is
+    // already in the room is skipped. That is only an error if nobody is left to add.
     let mut newcomers = Vec::new();
     let mut already_in_error = None;
     for user in users {
@@ -315,7 +361,7 @@ pub(super) async fn invite(call: &mut Call, arguments: &Arguments) -> Outcome {
     info(call, &channel).await
 }
 
-/// The accounts in the argument `users`.
+/// The accounts in the argument `users`. Fails if there are none, or too many.
 fn invited_users(arguments: &Arguments) -> Result<Vec<AccountId>, SlackError> {
     let mut users = Vec::new();
     for id in arguments.items("users") {

@@ -1,5 +1,10 @@
-//! Errors as Slack reports them: `"ok": false` and a code. A permanent error has the HTTP status 200. A temporary one
-//! keeps its status, and gets a `Retry-After` header.
+//! Errors as Slack reports them: a JSON body with `"ok": false` and a code such as
+//! `channel_not_found`.
+//!
+//! Unlike chatty's own HTTP API, Slack sends a permanent error with the HTTP status 200. Only a
+//! temporary error keeps its status (429 or 503), and gets a `Retry-After` header.
+//!
+//! The `From` implementations translate chatty's errors to Slack's codes, so handlers can use `?`.
 
 use chatty_core::session::ErrorReason;
 use chatty_runtime::gateway::local::Rejection;
@@ -16,15 +21,18 @@ use crate::gateway::web::files::StreamedResponse;
 pub(super) struct SlackError(pub(super) ApiError);
 
 impl SlackError {
+    /// A permanent error with one of Slack's codes. `reason` explains it to the app's developer.
     pub(super) fn new(code: &'static str, reason: impl Into<String>) -> Self {
         Self(ApiError::new(StatusCode::OK, code, reason))
     }
 
+    /// The permanent error for a missing or malformed argument.
     pub(super) fn invalid(reason: impl Into<String>) -> Self {
         Self::new("invalid_arguments", reason)
     }
 
-    /// Changes the code to `to` if it is `from`. Slack's methods have different codes for the same problem.
+    /// Changes the code to `to` if it is `from`. Slack's methods have different codes for the same
+    /// problem.
     pub(super) fn renamed(mut self, from: &str, to: &'static str) -> Self {
         if self.0.code == from {
             self.0.code = to;
@@ -32,7 +40,8 @@ impl SlackError {
         self
     }
 
-    /// Gives a permanent error the status 400, for the URLs whose callers only look at the status.
+    /// Gives a permanent error the status 400 instead of 200. This is for URLs such as that of an
+    /// upload, whose callers look only at the status.
     pub(super) fn with_status(mut self) -> Self {
         if self.0.status == StatusCode::OK {
             self.0.status = StatusCode::BAD_REQUEST;
@@ -40,11 +49,12 @@ impl SlackError {
         self
     }
 
+    /// The HTTP response that reports this error.
     pub(super) fn into_response(self) -> StreamedResponse {
         let ApiError { status, code, reason, retry_ms } = self.0;
-        let mut response = json_response(
-            &json!({ "ok": false, "error": code, "response_metadata": { "messages": [reason] } }),
-        );
+        let body =
+            json!({ "ok": false, "error": code, "response_metadata": { "messages": [reason] } });
+        let mut response = json_response(&body);
         *response.status_mut() = status;
         if is_temporary(status) {
             let retry_seconds = retry_ms.div_ceil(1000).max(1);
@@ -56,12 +66,15 @@ impl SlackError {
 
 impl From<ApiError> for SlackError {
     fn from(error: ApiError) -> Self {
+        // If the core has rejected a request, the error's code is the word for the core's reason.
         let has_reason = |reason: ErrorReason| error.code == reason.word();
         let code = match error.status {
+            // The two temporary errors return early, so that they keep their status and retry time.
             StatusCode::TOO_MANY_REQUESTS => {
                 return Self(ApiError { code: "ratelimited", ..error });
             }
-            // A server may not have the token yet, and `invalid_auth` would end the app's process.
+            // This includes a new token that has not reached this server yet. Reporting that as
+            // `invalid_auth` would end the app's process.
             StatusCode::SERVICE_UNAVAILABLE => {
                 return Self(ApiError { code: "service_unavailable", ..error });
             }
@@ -74,6 +87,8 @@ impl From<ApiError> for SlackError {
             _ if has_reason(ErrorReason::NameTaken) => "name_taken",
             _ if has_reason(ErrorReason::PersonIn) => "already_in_channel",
             _ if has_reason(ErrorReason::NotIn) => "not_in_channel",
+            // Missing rooms and users are handled above, so any other missing thing counts as a
+            // message.
             StatusCode::NOT_FOUND => "message_not_found",
             _ => "restricted_action",
         };

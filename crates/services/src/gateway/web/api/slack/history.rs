@@ -1,5 +1,13 @@
-//! The methods that read messages: `conversations.history` and `conversations.replies`. A cursor is the position of the
-//! last message of the previous page.
+//! Slack's methods that read messages: `conversations.history` for a conversation, and
+//! `conversations.replies` for a thread.
+//!
+//! An app limits a range with the timestamps `oldest` and `latest`. chatty orders a timeline by
+//! *position* ([`Key`]) instead, so each timestamp is first converted to a position.
+//!
+//! There are two kinds of page here. A *stored page* is what the core returns for one
+//! [`Selection`]: entries from oldest to newest, and a flag `more` that says whether older ones
+//! exist. It can take several stored pages to fill one page for the app. The app's cursor for its
+//! next page is the position of the last message that it got.
 
 use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::session::{Line, PAGE_LINES_MAX};
@@ -13,16 +21,17 @@ use super::ids::{self, find_channel, find_message};
 use super::objects::Reader;
 use super::{Arguments, Client, Outcome, SlackError};
 
-/// The most replies that one call reads. Slack's pages of a thread start with the oldest reply, but the store's start
-/// with the newest, so a call also has to read all replies that follow its page.
+/// The most replies that one call reads. Slack's pages of a thread start with the oldest reply, but
+/// stored pages start with the newest, so a call also has to read all replies that follow its page.
 const REPLIES_MAX: usize = 10_000;
 
-fn cursor(arguments: &Arguments) -> Result<Option<Key>, SlackError> {
-    let cursor =
-        arguments.text("cursor").map(|text| Position::try_from(text).map(|Position(key)| key));
-    cursor.transpose().map_err(|_| {
+/// The position in the argument `cursor`, or `None` if the call asks for the first page.
+fn parse_cursor(arguments: &Arguments) -> Result<Option<Key>, SlackError> {
+    let Some(text) = arguments.text("cursor") else { return Ok(None) };
+    let Position(key) = Position::try_from(text).map_err(|_| {
         SlackError::new("invalid_cursor", "use the `next_cursor` of the previous page")
-    })
+    })?;
+    Ok(Some(key))
 }
 
 /// The positions between which a call selects messages. Both are excluded.
@@ -31,35 +40,49 @@ struct Bounds {
     latest: Key,
 }
 
+/// One end of the range that a call selects.
+struct BoundArgument {
+    /// The name of the argument that has the timestamp.
+    name: &'static str,
+    /// The error for a malformed timestamp.
+    error_code: &'static str,
+    /// What to add to a position's sequence number to widen the range just enough to include it.
+    outward_step: i64,
+}
+
+const OLDEST: BoundArgument =
+    BoundArgument { name: "oldest", error_code: "invalid_ts_oldest", outward_step: -1 };
+const LATEST: BoundArgument =
+    BoundArgument { name: "latest", error_code: "invalid_ts_latest", outward_step: 1 };
+
 /// Reads the arguments `oldest`, `latest` and `inclusive`.
 async fn bounds(
     call: &mut Call,
     conversation: &Conversation,
     arguments: &Arguments,
 ) -> Result<Bounds, SlackError> {
-    let oldest = bound(call, conversation, arguments, "oldest", "invalid_ts_oldest", -1).await?;
-    let latest = bound(call, conversation, arguments, "latest", "invalid_ts_latest", 1).await?;
+    let oldest = bound(call, conversation, arguments, OLDEST).await?;
+    let latest = bound(call, conversation, arguments, LATEST).await?;
     Ok(Bounds { oldest: oldest.unwrap_or(Key::MIN), latest: latest.unwrap_or(Key::MAX) })
 }
 
-/// The position for the timestamp in the argument `name`, or `None` without that argument. `outwards` is the step that
-/// moves the bound past the message with that timestamp, so that the message is included.
+/// The position for the timestamp in one argument, or `None` if the call doesn't have that
+/// argument.
 async fn bound(
     call: &mut Call,
     conversation: &Conversation,
     arguments: &Arguments,
-    name: &str,
-    error_code: &'static str,
-    outwards: i64,
+    BoundArgument { name, error_code, outward_step }: BoundArgument,
 ) -> Result<Option<Key>, SlackError> {
     let Some(ts) = arguments.text(name) else { return Ok(None) };
     let unix_ms =
         ids::unix_ms(&ts).ok_or_else(|| SlackError::new(error_code, "that is not a timestamp"))?;
 
-    // A message's position may be later than its timestamp, so the time alone is only the fallback.
+    // A message's position may be later than its timestamp. So if a message has this timestamp, its
+    // position is the bound. Otherwise the bound is the first position at that time.
     let key = match find_message(call, conversation, &ts).await {
         Ok((_, entry)) if arguments.flag("inclusive") => {
-            Key { seq: entry.key().seq.saturating_add_signed(outwards), ..entry.key() }
+            Key { seq: entry.key().seq.saturating_add_signed(outward_step), ..entry.key() }
         }
         Ok((_, entry)) => entry.key(),
         Err(SlackError(error)) if error.code == "message_not_found" => {
@@ -70,8 +93,8 @@ async fn bound(
     Ok(Some(key))
 }
 
-/// The response with these entries, and with a cursor if more follow.
-async fn page(
+/// The response with these entries as Slack's messages, and with a cursor if more follow.
+async fn page_response(
     client: &Client,
     call: &Call,
     conversation: &Conversation,
@@ -81,29 +104,33 @@ async fn page(
     let reader = Reader::new(client, call, conversation.id).await?;
     let messages: Vec<_> =
         entries.iter().filter_map(|entry| reader.message(&entry.event)).collect();
-    let next = match entries.last() {
+    let next_cursor = match entries.last() {
         Some(last) if has_more => last.key().to_string(),
         _ => String::new(),
     };
-    Ok(
-        json!({ "messages": messages, "has_more": has_more, "response_metadata": { "next_cursor": next } }),
-    )
+    Ok(json!({
+        "messages": messages,
+        "has_more": has_more,
+        "response_metadata": { "next_cursor": next_cursor },
+    }))
 }
 
-/// A page of a conversation's messages, newest first.
+/// `conversations.history`: returns a page of a conversation's messages, newest first.
 pub(super) async fn history(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let Bounds { oldest, latest } = bounds(call, &conversation, arguments).await?;
-    let mut key = cursor(arguments)?.unwrap_or(latest);
+    let mut before = parse_cursor(arguments)?.unwrap_or(latest);
     let limit = arguments.limit(PAGE_LINES_MAX);
 
-    // The store's pages also contain joins and topics, so it can take several of them to fill one of Slack's.
+    // Read backwards in time until the app's page is full. Entries that are not messages, such as
+    // joins and topics, don't count.
     let mut entries = Vec::new();
     let mut has_more = true;
     while has_more && entries.len() < limit as usize {
-        let stored = call.select(&conversation, Selection::RoomBefore { key, limit }).await?;
-        key = stored.lines.first().map_or(Key::MIN, Line::key);
-        has_more = stored.more && key > oldest;
+        let selection = Selection::RoomBefore { key: before, limit };
+        let stored = call.select(&conversation, selection).await?;
+        before = stored.lines.first().map_or(Key::MIN, Line::key);
+        has_more = stored.more && before > oldest;
 
         for entry in stored.lines.into_iter().rev() {
             let is_message = entry.identity().is_some();
@@ -115,20 +142,22 @@ pub(super) async fn history(client: &Client, call: &mut Call, arguments: &Argume
 
     has_more |= entries.len() > limit as usize;
     entries.truncate(limit as usize);
-    page(client, call, &conversation, &entries, has_more).await
+    page_response(client, call, &conversation, &entries, has_more).await
 }
 
-/// A page of a thread, oldest first. The first page starts with the thread's root, which is its first message.
+/// `conversations.replies`: returns a page of a thread, oldest first. The first page starts with
+/// the thread's *root*, which is its first message.
 pub(super) async fn replies(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let (root, root_entry) = find_root(call, &conversation, &arguments.required("ts")?).await?;
     let Bounds { oldest, latest } = bounds(call, &conversation, arguments).await?;
-    let cursor = cursor(arguments)?;
+    let cursor = parse_cursor(arguments)?;
     let is_first_page = cursor.is_none();
     let is_root_deleted = root_entry.is_none();
 
     let remaining = Bounds { oldest: cursor.unwrap_or(oldest), latest };
     let mut entries = read_replies(call, &conversation, root, remaining).await?;
+    // The replies are newest first, so the root goes last before the order is reversed.
     if is_first_page && let Some(root_entry) = root_entry {
         entries.push(root_entry);
     }
@@ -137,18 +166,19 @@ pub(super) async fn replies(client: &Client, call: &mut Call, arguments: &Argume
     let limit = arguments.limit(PAGE_LINES_MAX) as usize;
     let has_more = entries.len() > limit;
     entries.truncate(limit);
-    let mut response = page(client, call, &conversation, &entries, has_more).await?;
+    let mut response = page_response(client, call, &conversation, &entries, has_more).await?;
 
     if is_first_page
         && is_root_deleted
         && let Some(messages) = response["messages"].as_array_mut()
     {
-        messages.insert(0, tombstone(root));
+        messages.insert(0, deleted_root(root));
     }
     Ok(response)
 }
 
-/// The root of the thread that contains the message with this timestamp, and the root's entry unless it was deleted.
+/// Finds the thread that contains the message with this timestamp. Returns the thread's root, and
+/// the root's entry unless it was deleted.
 async fn find_root(
     call: &mut Call,
     conversation: &Conversation,
@@ -167,7 +197,8 @@ async fn find_root(
     Ok((root, root_entry))
 }
 
-/// A thread's replies within the bounds, newest first. It stops early once it has [`REPLIES_MAX`].
+/// Reads a thread's replies within the bounds, newest first. Stops early once it has
+/// [`REPLIES_MAX`].
 async fn read_replies(
     call: &mut Call,
     conversation: &Conversation,
@@ -179,16 +210,27 @@ async fn read_replies(
     while before.is_some() && entries.len() < REPLIES_MAX {
         let selection = Selection::Thread { root, before, limit: PAGE_LINES_MAX };
         let stored = call.select(conversation, selection).await?;
-        before = stored.lines.first().map(Line::key).filter(|key| stored.more && *key > oldest);
+
+        // Continue before this page's oldest reply, unless the thread or the range ends here.
+        let page_start = stored.lines.first().map(Line::key);
+        before = page_start.filter(|key| stored.more && *key > oldest);
         entries.extend(stored.lines.into_iter().rev().filter(|entry| entry.key() > oldest));
     }
     Ok(entries)
 }
 
 /// The message that stands in for the deleted root of a thread.
-fn tombstone(root: MessageRef) -> Value {
+fn deleted_root(root: MessageRef) -> Value {
     let ts = ids::ts(root.mid);
     let text = "This message was deleted.";
     let user = ids::user_id(root.author);
-    json!({ "type": "message", "subtype": "tombstone", "hidden": true, "user": user, "text": text, "ts": ts, "thread_ts": ts })
+    json!({
+        "type": "message",
+        "subtype": "tombstone",
+        "hidden": true,
+        "user": user,
+        "text": text,
+        "ts": ts,
+        "thread_ts": ts,
+    })
 }

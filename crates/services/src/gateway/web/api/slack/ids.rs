@@ -1,11 +1,21 @@
-//! Slack's IDs and timestamps for chatty's accounts, conversations and messages.
+//! Converts between chatty's IDs and Slack's, and finds the conversation or message that an app
+//! names.
 //!
 //! One of Slack's IDs is a letter for its kind, followed by chatty's 128-bit ID in base 32.
+//! [`encode`] lists the letters.
 //!
-//! Slack identifies a message by its timestamp, or `ts`. Here a timestamp is derived from the message's [`Mid`]: the
-//! seconds and the first three decimals are the time in the ID, and the other decimals come from the bits after that
-//! time. A *tick* is the value of the last decimal. Timestamps sort like IDs but have fewer bits, so each one stands for
-//! a range of IDs. The range is wider if an app has rounded the timestamp.
+//! Slack identifies a message by its timestamp, or `ts`, which is Unix seconds with decimals. Here
+//! a timestamp is derived from the message's [`Mid`], which is a time in milliseconds followed by
+//! random bits:
+//!
+//! ```text
+//! 1800000000.123 456789012345678
+//! the ID's time  15 decimals from its random bits (a real timestamp has no space)
+//! ```
+//!
+//! A *tick* is the value of the last decimal. Timestamps sort like IDs but have fewer bits, so each
+//! timestamp stands for a range of IDs. The range is wider if an app has rounded the timestamp or
+//! stored it as a float. A lookup succeeds if exactly one message is in the range.
 
 use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::event::Identity;
@@ -21,28 +31,31 @@ use super::SlackError;
 /// The digits of Crockford's base 32.
 const DIGITS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const BITS_PER_DIGIT: usize = 5;
+/// How many digits 128 bits take.
 const ID_DIGITS: usize = 26;
 
 /// The most digits that a timestamp can have before its point.
 const SECONDS_DIGITS_MAX: usize = 11;
-/// A timestamp has this many decimals: three of milliseconds, and then the start of the ID's random bits.
+/// How many decimals a timestamp has: 3 for milliseconds, and 15 from the ID's random bits.
 const DECIMALS: usize = 18;
 const TICKS_PER_MS: u128 = 10_u128.pow(15);
 const TICKS_PER_SECOND: u128 = 1000 * TICKS_PER_MS;
-/// How many ticks a timestamp can move by being stored as a 64-bit float.
+/// How many ticks a timestamp can move by being stored as a 64-bit float: half a microsecond.
 const FLOAT_ERROR: u128 = TICKS_PER_MS / 2000;
 
 /// How many bits of a [`Mid`] follow its time.
 const BITS_AFTER_TIME: u32 = 80;
-/// How many of those a timestamp is derived from. They count as a binary fraction of a millisecond.
+/// How many of those bits a timestamp uses. They count as a binary fraction of a millisecond.
 const FRACTION_BITS: u32 = 64;
+/// How many of an ID's lowest bits have no effect on its timestamp.
 const IGNORED_BITS: u32 = BITS_AFTER_TIME - FRACTION_BITS;
 
 /// How many pages after a deleted message are searched for a reply to it.
 const THREAD_PAGES_MAX: usize = 20;
 
-/// Writes one of Slack's IDs. `kind` is `U` for a user, `B` for a bot, `A` for an app, `C` for a room, `D` for the direct
-/// conversation with a user, `F` for a file, `Q` for a scheduled message, `S` for a user group, or `T` for the cluster.
+/// Writes one of Slack's IDs. `kind` is `U` for a user, `B` for a bot, `A` for an app, `C` for a
+/// room, `D` for the direct conversation with a user, `F` for a file, `Q` for a scheduled message,
+/// `S` for a user group, or `T` for the cluster, which Slack calls a team.
 pub(super) fn encode(kind: char, bits: u128) -> String {
     let mut id = String::with_capacity(1 + ID_DIGITS);
     id.push(kind);
@@ -64,27 +77,30 @@ pub(super) fn decode(kind: char, id: &str) -> Option<u128> {
     Some(bits)
 }
 
+/// Slack's ID for an account.
 pub(super) fn user_id(account: AccountId) -> String {
     encode('U', account.bits())
 }
 
-/// The account with a user's or a bot's ID.
+/// The account that a user's ID (`U…`) or a bot's ID (`B…`) stands for. It may not exist.
 pub(super) fn account(id: &str) -> Result<AccountId, SlackError> {
     let bits = decode('U', id).or_else(|| decode('B', id));
     bits.map(AccountId::new)
         .ok_or_else(|| SlackError::new("user_not_found", "that is not the ID of a user"))
 }
 
+/// Slack's ID for a user group, which is made from the first 16 bytes of a hash of its name.
 pub(super) fn group_id(name: &str) -> String {
     encode('S', first_sixteen(&blake3::hash(name.as_bytes())))
 }
 
-/// A posted file's ID consists of the ID of its message, followed by the ID of its conversation.
+/// Slack's ID for a posted file: the ID of its message, followed by the ID of its conversation.
 pub(super) fn file_id(room: RoomId, mid: Mid) -> String {
     encode('F', mid.bits()) + &encode('C', room.bits())
 }
 
-/// The channel ID under which an app knows `room`, which is either its direct conversation with `user` or a room.
+/// Slack's ID for the conversation `room`, in which `user` has used an app. It is a `D…` ID only if
+/// `room` is the app's direct conversation with that user.
 pub(super) fn channel_with(app: AccountId, user: AccountId, room: RoomId) -> String {
     if room == RoomId::direct(app, user) {
         encode('D', user.bits())
@@ -93,10 +109,12 @@ pub(super) fn channel_with(app: AccountId, user: AccountId, room: RoomId) -> Str
     }
 }
 
+/// Slack's ID for the cluster.
 pub(super) fn team_id(call: &Call) -> String {
     encode('T', call.welcome.cluster.bits())
 }
 
+/// Slack's ID for a conversation. That of a direct conversation holds the other user's account.
 pub(super) fn channel_id(conversation: &Conversation) -> String {
     match conversation.target {
         Target::Account(user) => encode('D', user.bits()),
@@ -106,13 +124,16 @@ pub(super) fn channel_id(conversation: &Conversation) -> String {
 
 /// A message's timestamp, in ticks.
 fn ticks(mid: Mid) -> u128 {
+    // The cast cuts off the time, and leaves the fraction of a millisecond in units of 2^-64.
     let fraction = u128::from((mid.bits() >> IGNORED_BITS) as u64);
-    u128::from(mid.unix_ms()) * TICKS_PER_MS + ((fraction * TICKS_PER_MS) >> FRACTION_BITS)
+    let fraction_ticks = (fraction * TICKS_PER_MS) >> FRACTION_BITS;
+    u128::from(mid.unix_ms()) * TICKS_PER_MS + fraction_ticks
 }
 
-/// The lowest ID with this timestamp.
+/// The lowest ID whose timestamp is this many ticks.
 fn first_mid(ticks: u128) -> Mid {
     let unix_ms = ticks / TICKS_PER_MS;
+    // Converting an ID to ticks rounds down, so the way back rounds up.
     let fraction = ((ticks % TICKS_PER_MS) << FRACTION_BITS).div_ceil(TICKS_PER_MS);
     Mid::new((unix_ms << BITS_AFTER_TIME) | (fraction << IGNORED_BITS))
 }
@@ -125,11 +146,13 @@ pub(super) fn ts(mid: Mid) -> String {
 
 /// A timestamp that an app has sent.
 struct Timestamp {
+    /// The time since the Unix epoch, in ticks.
     ticks: u128,
-    /// How many ticks its last digit is worth. This is 1 if it has all its decimals.
-    unit: u128,
+    /// How many ticks the timestamp's last digit is worth. This is 1 if it has all its decimals.
+    last_digit_ticks: u128,
 }
 
+/// Parses a timestamp with up to [`DECIMALS`] decimals. Returns `None` if it is malformed.
 fn parse_ts(ts: &str) -> Option<Timestamp> {
     let (seconds, decimals) = ts.split_once('.').unwrap_or((ts, ""));
     let digits = format!("{seconds}{decimals}");
@@ -138,25 +161,29 @@ fn parse_ts(ts: &str) -> Option<Timestamp> {
     }
 
     let missing_decimals = DECIMALS.checked_sub(decimals.len())?;
-    let unit = 10_u128.pow(missing_decimals as u32);
-    Some(Timestamp { ticks: digits.parse::<u128>().ok()? * unit, unit })
+    let last_digit_ticks = 10_u128.pow(missing_decimals as u32);
+    let ticks = digits.parse::<u128>().ok()? * last_digit_ticks;
+    Some(Timestamp { ticks, last_digit_ticks })
 }
 
+/// A timestamp's time in Unix milliseconds, or `None` if the timestamp is malformed.
 pub(super) fn unix_ms(ts: &str) -> Option<u64> {
     parse_ts(ts).map(|timestamp| (timestamp.ticks / TICKS_PER_MS) as u64)
 }
 
-/// The first and the last ID that a timestamp can mean. It may have lost decimals, but must still have its milliseconds.
+/// The first and the last ID that a timestamp can mean, given that it may have lost decimals.
+/// Returns `None` if it is malformed, or has lost even its milliseconds.
 fn id_range(ts: &str) -> Option<(Mid, Mid)> {
-    let Timestamp { ticks, unit } = parse_ts(ts)?;
-    if unit > TICKS_PER_MS {
+    let Timestamp { ticks, last_digit_ticks } = parse_ts(ts)?;
+    if last_digit_ticks > TICKS_PER_MS {
         return None;
     }
 
-    // Rounding can have added half a unit, and truncating can have removed almost a whole one.
+    // Rounding can have added half of the last digit's worth, and truncating can have removed
+    // almost all of it. The range stays within the timestamp's millisecond, and excludes `end`.
     let ms_start = ticks - ticks % TICKS_PER_MS;
-    let start = ticks.saturating_sub(unit / 2).max(ms_start);
-    let end = (ticks + unit).min(ms_start + TICKS_PER_MS);
+    let start = ticks.saturating_sub(last_digit_ticks / 2).max(ms_start);
+    let end = (ticks + last_digit_ticks).min(ms_start + TICKS_PER_MS);
     let last = Mid::new(first_mid(end).bits().checked_sub(1)?);
     Some((first_mid(start), last))
 }
@@ -171,18 +198,20 @@ fn no_message() -> SlackError {
     SlackError::new("message_not_found", "no single message there has that timestamp")
 }
 
-/// Finds the message with this timestamp. It is an error if several match.
+/// Finds the message with this timestamp, and returns its identity and its timeline entry. Fails if
+/// no message matches, or if several do.
 pub(super) async fn find_message(
     call: &mut Call,
     conversation: &Conversation,
     ts: &str,
 ) -> Result<(Identity, Line), SlackError> {
-    // A timestamp with all its decimals has not been a float. If its message was deleted, the wider range could only
-    // find the wrong one.
-    let is_intact = parse_ts(ts).is_some_and(|timestamp| timestamp.unit == 1);
-    let wider_range = if is_intact { None } else { float_range(ts) };
+    // Try the timestamp's own range first, and then the range of a float. But a timestamp with all
+    // its decimals has never been a float: if its message was deleted, the second range could only
+    // find the wrong message.
+    let is_intact = parse_ts(ts).is_some_and(|timestamp| timestamp.last_digit_ticks == 1);
+    let fallback_range = if is_intact { None } else { float_range(ts) };
 
-    for (first, last) in id_range(ts).into_iter().chain(wider_range) {
+    for (first, last) in id_range(ts).into_iter().chain(fallback_range) {
         let mut entries = call.select(conversation, Selection::WithIds(first, last)).await?.lines;
         if entries.len() > 1 {
             return Err(no_message());
@@ -194,7 +223,8 @@ pub(super) async fn find_message(
     Err(no_message())
 }
 
-/// Like [`find_message`], but also finds the deleted first message of a thread. The entry is `None` in that case.
+/// Like [`find_message`], but also finds the deleted first message of a thread. The entry is `None`
+/// in that case.
 pub(super) async fn find_in_thread(
     call: &mut Call,
     conversation: &Conversation,
@@ -206,11 +236,12 @@ pub(super) async fn find_in_thread(
     }
 
     // A deleted message can only be recognized by a later reply that names it as the thread's root.
+    // Search forwards from the time at which the message was sent.
     let (first, last) = id_range(ts).ok_or_else(no_message)?;
-    let mut key = Key { hlc: Hlc::at_ms(first.unix_ms()), ..Key::MIN };
+    let mut after = Key { hlc: Hlc::at_ms(first.unix_ms()), ..Key::MIN };
     for _ in 0..THREAD_PAGES_MAX {
-        let page =
-            call.select(conversation, Selection::After { key, limit: PAGE_LINES_MAX }).await?;
+        let selection = Selection::After { key: after, limit: PAGE_LINES_MAX };
+        let page = call.select(conversation, selection).await?;
         let mut roots =
             page.lines.iter().filter_map(|entry| Some(entry.event.details().reply?.root));
         if let Some(root) = roots.find(|root| (first..=last).contains(&root.mid)) {
@@ -218,14 +249,15 @@ pub(super) async fn find_in_thread(
         }
 
         match page.lines.last() {
-            Some(entry) if page.more => key = entry.key(),
+            Some(entry) if page.more => after = entry.key(),
             _ => break,
         }
     }
     Err(no_message())
 }
 
-/// The app's direct conversation with a user.
+/// The app's direct conversation with a user. Its name is the one that Slack gives to all direct
+/// conversations.
 pub(super) fn direct(call: &Call, user: AccountId) -> Conversation {
     Conversation {
         id: RoomId::direct(call.account(), user),
@@ -234,7 +266,8 @@ pub(super) fn direct(call: &Call, user: AccountId) -> Conversation {
     }
 }
 
-/// Finds a conversation by its ID, a user's ID, `#name` or `@name`.
+/// Finds the conversation that an app names by the conversation's ID, a user's ID, `#name` or
+/// `@name`. The `#` is optional.
 pub(super) async fn find_channel(
     call: &mut Call,
     channel: &str,
@@ -243,20 +276,20 @@ pub(super) async fn find_channel(
         return Ok(direct(call, AccountId::new(user)));
     }
 
-    let account = call.account();
-    let room = decode('C', channel).map(RoomId::new);
+    // The core looks up conversations by name, so a room's ID is first converted to its name.
+    let app = call.account();
+    let requested_id = decode('C', channel).map(RoomId::new);
     let unknown = || SlackError::new("channel_not_found", "there is no such room");
-    let name = match room {
-        Some(room) => {
-            inspect(&call.gateway, move |replica| replica.visible_room_name(account, room))
-                .await?
-                .ok_or_else(unknown)?
-        }
+    let name = match requested_id {
+        Some(room) => inspect(&call.gateway, move |replica| replica.visible_room_name(app, room))
+            .await?
+            .ok_or_else(unknown)?,
         None => channel.trim_start_matches('#').to_owned(),
     };
 
     let conversation = call.find_conversation(&name).await?;
-    if room.is_some_and(|room| room != conversation.id) {
+    // The name may lead to another room than the one whose ID the app has sent.
+    if requested_id.is_some_and(|room| room != conversation.id) {
         return Err(unknown());
     }
     Ok(conversation)
@@ -269,10 +302,12 @@ mod tests {
     #[test]
     fn ids_and_timestamps_lead_back() {
         for nth in 0..2000_u128 {
+            // Spread the values over all 128 bits. The first value has every bit set.
             let bits = nth.wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835).wrapping_sub(1);
             assert_eq!(decode('U', &encode('U', bits)), Some(bits));
             let mid = Mid::at(1_800_000_000_000 + nth as u64, bits);
             let rounded = format!("{:.6}", ts(mid).parse::<f64>().unwrap());
+            // The whole timestamp, and the same cut off after microseconds and milliseconds.
             for ts in [&ts(mid), &ts(mid)[..17], &ts(mid)[..14]] {
                 assert!(
                     id_range(ts).is_some_and(|(first, last)| (first..=last).contains(&mid)),
@@ -291,6 +326,7 @@ mod tests {
         {
             assert_eq!(id_range(bad), None, "{bad}");
         }
+        // These digits exceed 128 bits.
         assert_eq!(decode('U', &format!("U{}", "Z".repeat(26))), None);
     }
 }

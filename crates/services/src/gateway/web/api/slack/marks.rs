@@ -1,4 +1,8 @@
-//! The methods for reactions and pins.
+//! Slack's methods for reactions and pins, which together are called *marks* here.
+//!
+//! A call names its message by the arguments `channel` and `timestamp`, which [`Subject::find`]
+//! resolves. In Slack it is an error to add a mark that is already there, or to remove one that
+//! isn't. So these methods check the current state before they change it.
 
 use chatty_archive::slack::reaction_named;
 use chatty_core::chat::features::apps::{AppRoomChange, ChangeAppRoom};
@@ -13,8 +17,16 @@ use super::ids::{channel_id, find_channel};
 use super::objects::Reader;
 use super::{Arguments, Client, Outcome, SlackError};
 
-/// Adds or removes a reaction.
-pub(super) async fn react(call: &mut Call, arguments: &Arguments, add: bool) -> Outcome {
+/// What a call does with a reaction or a pin.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum MarkChange {
+    Add,
+    Remove,
+}
+
+/// `reactions.add` and `reactions.remove`: changes the app's reaction with the emoji in `name`.
+pub(super) async fn react(call: &mut Call, arguments: &Arguments, change: MarkChange) -> Outcome {
+    let is_adding = change == MarkChange::Add;
     let Subject { message, entry, .. } = Subject::find(call, arguments, "timestamp").await?;
     let emoji = reaction_named(arguments.required("name")?.trim_matches(':'));
 
@@ -22,12 +34,13 @@ pub(super) async fn react(call: &mut Call, arguments: &Arguments, add: bool) -> 
     let has_reacted = reactions
         .iter()
         .any(|reaction| reaction.emoji == emoji && reaction.includes(call.account()));
-    if has_reacted == add {
-        let code = if add { "already_reacted" } else { "no_reaction" };
+    if has_reacted == is_adding {
+        let code = if is_adding { "already_reacted" } else { "no_reaction" };
         return Err(SlackError::new(code, "nothing has changed"));
     }
 
-    call.change(React::new(message, emoji, add)).await.map_err(|error| {
+    // The message was just found, so both of these errors are about the emoji.
+    call.change(React::new(message, emoji, is_adding)).await.map_err(|error| {
         SlackError::from(error)
             .renamed("invalid_arguments", "invalid_name")
             .renamed("message_not_found", "invalid_name")
@@ -35,7 +48,12 @@ pub(super) async fn react(call: &mut Call, arguments: &Arguments, add: bool) -> 
     Ok(json!({}))
 }
 
-pub(super) async fn reactions(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
+/// `reactions.get`: returns a message, which includes its reactions.
+pub(super) async fn get_reactions(
+    client: &Client,
+    call: &mut Call,
+    arguments: &Arguments,
+) -> Outcome {
     let Subject { conversation, entry, .. } = Subject::find(call, arguments, "timestamp").await?;
     let message = Reader::new(client, call, conversation.id).await?.message(&entry.event);
     Ok(json!({ "type": "message", "channel": channel_id(&conversation), "message": message }))
@@ -49,30 +67,41 @@ async fn pinned(call: &mut Call, conversation: &Conversation) -> Result<Vec<Line
     Ok(call.query(ListPins { room: conversation.id }).await?.lines)
 }
 
-/// Pins or unpins a message.
-pub(super) async fn pin(call: &mut Call, arguments: &Arguments, add: bool) -> Outcome {
+/// `pins.add` and `pins.remove`: pins or unpins a message, in a room that the app has created.
+pub(super) async fn pin(call: &mut Call, arguments: &Arguments, change: MarkChange) -> Outcome {
+    let is_adding = change == MarkChange::Add;
     let Subject { conversation, message, .. } = Subject::find(call, arguments, "timestamp").await?;
     let pins = pinned(call, &conversation).await?;
     let is_pinned = pins.iter().any(|entry| entry.identity() == Some(message));
-    if is_pinned == add {
-        let code = if add { "already_pinned" } else { "no_pin" };
+    if is_pinned == is_adding {
+        let code = if is_adding { "already_pinned" } else { "no_pin" };
         return Err(SlackError::new(code, "nothing has changed"));
     }
 
-    let change = if add { AppRoomChange::Pin } else { AppRoomChange::Unpin };
-    call.change(ChangeAppRoom::new(message.room, change(message.into()))).await?;
+    let room_change = match change {
+        MarkChange::Add => AppRoomChange::Pin(message.into()),
+        MarkChange::Remove => AppRoomChange::Unpin(message.into()),
+    };
+    call.change(ChangeAppRoom::new(message.room, room_change)).await?;
     Ok(json!({}))
 }
 
-pub(super) async fn pins(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
+/// `pins.list`: lists a conversation's pinned messages.
+pub(super) async fn list_pins(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let reader = Reader::new(client, call, conversation.id).await?;
 
     let mut items = Vec::new();
     for entry in pinned(call, &conversation).await? {
+        // This is when the message was sent, in Unix seconds, and not when it was pinned.
         let created = entry.event.wall_ms / 1000;
         let message = reader.message(&entry.event);
-        items.push(json!({ "type": "message", "channel": channel_id(&conversation), "created": created, "message": message }));
+        items.push(json!({
+            "type": "message",
+            "channel": channel_id(&conversation),
+            "created": created,
+            "message": message,
+        }));
     }
     Ok(json!({ "items": items }))
 }

@@ -1,4 +1,13 @@
-//! Converts chatty's messages into Slack's message objects.
+//! Converts chatty's messages into the JSON objects that Slack uses for messages, for the responses
+//! and events that an app receives.
+//!
+//! A [`Reader`] converts a stored message, with its thread, edit, reactions and file. [`written`]
+//! makes the object for a message that the app has just sent, without reading it back.
+//!
+//! A message from an app can have a [`Layout`], which keeps the blocks and attachments in the JSON
+//! that the app posted. That JSON is the layout's *source*, and the app gets it back as it was.
+//! `team` is Slack's ID for the cluster, and `ts` is the timestamp by which Slack identifies a
+//! message.
 
 use chatty_archive::slack::{reaction_name, to_mrkdwn, unpack};
 use chatty_core::event::Event;
@@ -15,15 +24,18 @@ use super::content::Content;
 use super::ids::{self, ts, user_id};
 use super::{Arguments, Client, SlackError};
 
-/// Converts a text into Slack's markup, in which a mention is the user's ID.
+/// Converts Markdown into Slack's markup, in which a mention is the user's ID. `mentioned` has the
+/// accounts for the names that the text mentions.
 pub(super) fn mrkdwn(text: &str, mentioned: &MentionedUsers) -> String {
     to_mrkdwn(text, &|name| mentioned.account(name).map(user_id))
 }
 
-/// Starts a message by this author, with the keys that every message has besides its text.
-pub(super) fn by(author: AccountId, mid: Mid, team: &str) -> Value {
+/// Starts a message's object, with the keys that identify the message and its author. The caller
+/// adds the text.
+pub(super) fn message_base(author: AccountId, mid: Mid, team: &str) -> Value {
     let mut message =
         json!({ "type": "message", "user": user_id(author), "ts": ts(mid), "team": team });
+    // A bot is an app or a webhook, so an app gets both IDs.
     if author.is_bot() {
         message["bot_id"] = ids::encode('B', author.bits()).into();
     }
@@ -33,62 +45,79 @@ pub(super) fn by(author: AccountId, mid: Mid, team: &str) -> Value {
     message
 }
 
-/// Adds a message's blocks and attachments as they were posted. If a text was posted with them, it replaces the
-/// message's own.
+/// Adds the blocks and attachments from a layout's source to a message's object. If the source has
+/// a `text`, that replaces the object's text.
 pub(super) fn add_layout(message: &mut Value, layout: Option<&Layout>) {
     let mut source = layout.map(|layout| unpack(&layout.source)).unwrap_or_default();
     for key in ["text", "blocks", "attachments"] {
-        if let Some(value) = source.get_mut(key).filter(|value| **value != "") {
+        if let Some(value) = source.get_mut(key)
+            && *value != ""
+        {
             message[key] = value.take();
         }
     }
 }
 
-/// The object for a message that the app has just written, made from the call and not read back from the store.
+/// The object for a message that the app has just posted or edited. It is made from the call's
+/// arguments, and not read back from the store.
 pub(super) fn written(call: &Call, mid: Mid, content: &Content, arguments: &Arguments) -> Value {
-    let mut message = by(call.account(), mid, &ids::team_id(call));
+    let mut message = message_base(call.account(), mid, &ids::team_id(call));
     message["text"] = arguments.text("text").unwrap_or_else(|| content.text.clone()).into();
     add_layout(&mut message, content.layout.as_ref());
     message
 }
 
-/// A button as the action in the payload for a click.
+/// A button in Slack's JSON, as the payload for a click describes it.
 pub(super) fn button(button: &Button) -> Value {
     let text = json!({ "type": "plain_text", "text": button.label });
-    json!({ "type": "button", "text": text, "block_id": button.block_id, "action_id": button.action_id, "value": button.value })
+    json!({
+        "type": "button",
+        "text": text,
+        "block_id": button.block_id,
+        "action_id": button.action_id,
+        "value": button.value,
+    })
 }
 
 /// Converts the stored messages of one conversation for one app.
 pub(super) struct Reader {
+    /// The scheme and host with which the URLs of files begin.
     pub(super) origin: String,
+    /// Slack's ID for the cluster.
     pub(super) team: String,
     /// The conversation's name in the HTTP API, where the app can download a file.
     pub(super) room: String,
 }
 
 impl Reader {
+    /// Creates a reader for the conversation `room`, as the calling app sees it.
     pub(super) async fn new(
         client: &Client,
         call: &Call,
         room: RoomId,
     ) -> Result<Self, SlackError> {
         let app = call.account();
-        let room =
+        let name =
             inspect(&call.gateway, move |replica| replica.conversation_name(app, room)).await?;
-        Ok(Self { origin: client.origin.clone(), team: ids::team_id(call), room })
+        Ok(Self { origin: client.origin.clone(), team: ids::team_id(call), room: name })
     }
 
-    /// Converts a message. Returns `None` for any other event.
+    /// Converts a message. Returns `None` if the event is not a message.
     pub(super) fn message(&self, event: &Event) -> Option<Value> {
-        let mut message = by(event.actor, event.mid, &self.team);
+        let mut message = message_base(event.actor, event.mid, &self.team);
         let details = event.details();
-        let text = mrkdwn(details.caption(event.text()?), &details.mentioned);
+
+        // The stored text of a message with a file includes a label for the file. Leave that out.
+        let caption = details.caption(event.text()?);
+        let text = mrkdwn(caption, &details.mentioned);
+
+        // Slack has buttons only in blocks, so blocks are made up for them.
         if !details.buttons.is_empty() {
             message["blocks"] = blocks_with_buttons(&text, &details.buttons);
         }
         message["text"] = text.into();
 
-        // The blocks that were posted take the place of those that were made up for the buttons.
+        // If the blocks that the app posted are stored, they replace the made-up ones.
         if let Some(layout) = details.extensions.layout() {
             message.as_object_mut()?.remove("blocks");
             add_layout(&mut message, Some(&layout));
@@ -103,6 +132,8 @@ impl Reader {
             message["reply_count"] = annotations.replies.into();
         }
 
+        // An automatic edit, such as the next piece of a streamed answer, has no time and is not
+        // shown.
         if let Some(edit) = annotations.edit.filter(|edit| edit.edited_ms().is_some()) {
             message["edited"] = json!({ "user": user_id(event.actor), "ts": ts(edit.mid) });
         }
@@ -116,30 +147,42 @@ impl Reader {
         Some(message)
     }
 
-    /// Describes a message's file. Its URLs lead to chatty's own HTTP API, which also accepts the app's token.
+    /// Describes a message's file. Its URLs lead to chatty's own HTTP API, which also accepts the
+    /// app's token.
     fn file_object(&self, event: &Event, file: &Attachment) -> Value {
         let origin = &self.origin;
-        let room: String = form_urlencoded::byte_serialize(self.room.as_bytes()).collect();
+        let escaped_room: String = form_urlencoded::byte_serialize(self.room.as_bytes()).collect();
         let url = format!(
-            "{origin}/api/v1/rooms/{room}/messages/{}/file?author={}",
+            "{origin}/api/v1/rooms/{escaped_room}/messages/{}/file?author={}",
             event.mid, event.actor
         );
         let file_type = file.name.rsplit_once('.').map_or("binary", |(_, extension)| extension);
 
         json!({
-            "id": ids::file_id(event.room, event.mid), "user": user_id(event.actor), "created": event.wall_ms / 1000,
-            "timestamp": event.wall_ms / 1000, "filetype": file_type,
-            "mode": "hosted", "is_external": false, "permalink": url, "name": file.name, "title": file.name, "mimetype": file.media_type,
-            "size": file.size, "url_private": url, "url_private_download": url,
+            "id": ids::file_id(event.room, event.mid),
+            "user": user_id(event.actor),
+            "created": event.wall_ms / 1000,
+            "timestamp": event.wall_ms / 1000,
+            "filetype": file_type,
+            "mode": "hosted",
+            "is_external": false,
+            "permalink": url,
+            "name": file.name,
+            "title": file.name,
+            "mimetype": file.media_type,
+            "size": file.size,
+            "url_private": url,
+            "url_private_download": url,
         })
     }
 }
 
-/// A section with the text, followed by an `actions` block for each run of buttons that have the same block ID.
+/// Makes up blocks for a message that has buttons: a section with the text, and then an `actions`
+/// block for each run of buttons that have the same block ID.
 fn blocks_with_buttons(text: &str, buttons: &[Button]) -> Value {
     let mut blocks = vec![json!({ "type": "section", "text": { "type": "mrkdwn", "text": text } })];
     for group in buttons.chunk_by(|a, b| a.block_id == b.block_id) {
-        // Here the block has the ID, and not its buttons.
+        // Inside a block, only the block has a `block_id`. Its buttons don't.
         let mut elements: Vec<_> = group.iter().map(button).collect();
         for element in elements.iter_mut().filter_map(Value::as_object_mut) {
             element.remove("block_id");
@@ -151,7 +194,8 @@ fn blocks_with_buttons(text: &str, buttons: &[Button]) -> Value {
     blocks.into()
 }
 
+/// The reactions with one emoji. `users` may list only the first of those who are counted.
 fn reaction_object(reaction: &Reaction) -> Value {
-    let users: Vec<_> = reaction.users.iter().map(|(user, _)| user_id(*user)).collect();
+    let users: Vec<_> = reaction.users.iter().map(|(user, _nick)| user_id(*user)).collect();
     json!({ "name": reaction_name(&reaction.emoji), "count": reaction.count(), "users": users })
 }

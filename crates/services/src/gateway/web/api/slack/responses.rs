@@ -1,5 +1,13 @@
-//! Handles an app's response to a command, a click or a submitted form. The app sends it either with its
-//! acknowledgement, or later to the `response_url` in the interaction's payload.
+//! Handles an app's response to an *interaction*: a user's command, click or submitted form.
+//!
+//! A response arrives in one of two ways. The app can send it with its acknowledgement of the
+//! interaction ([`acknowledge`]), or post it later to the `response_url` in the interaction's
+//! payload ([`respond_at_url`]).
+//!
+//! A response usually sends a new message, or replaces or deletes the *original*, which is the
+//! message whose button or menu the user has used. A new message is by default a *private reply*,
+//! which only that user sees. The acknowledgement of a form is different: it says whether the
+//! form's dialog, or *modal*, closes, shows errors, or gets new content.
 
 use chatty_archive::slack::plain_label;
 use chatty_core::chat::features::apps::{
@@ -19,34 +27,40 @@ use super::content::Content;
 use super::views::{Step, View};
 use super::{Arguments, Client, Outcome, SlackError, chat, ids, interactions, note_refusal};
 
-/// Where a response goes.
+/// Where a response goes. A `response_url` contains this in encrypted form.
 #[derive(Clone, Copy, Serialize, Deserialize)]
-pub(super) struct Place {
+pub(super) struct ResponseTarget {
+    /// The user who interacted with the app.
     user: AccountId,
+    /// The conversation that gets the response.
     room: RoomId,
     /// The message whose button or other control was used. The response can replace or delete it.
     original: Option<Original>,
 }
 
+/// The message that a response can replace or delete.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 enum Original {
+    /// A stored message.
     Message(MessageRef),
     /// A private reply, which only the user sees.
     Private(Mid),
 }
 
-impl Place {
+impl ResponseTarget {
+    /// A target without an original message.
     pub(super) const fn new(user: AccountId, room: RoomId) -> Self {
         Self { user, room, original: None }
     }
 
+    /// The target for responses to this interaction.
     pub(super) fn of(interaction: &Interaction) -> Self {
         let original = match &interaction.input {
-            InteractionInput::Click(message, _) => Some(Original::Message(*message)),
-            InteractionInput::PrivateClick(id, _) => Some(Original::Private(*id)),
+            InteractionInput::Click(message, _button) => Some(Original::Message(*message)),
+            InteractionInput::PrivateClick(id, _button) => Some(Original::Private(*id)),
             InteractionInput::Control(input) => match input.origin {
                 ControlOrigin::Message(message) => Some(Original::Message(message)),
-                ControlOrigin::View(ViewPlace::Reply(id), _) => Some(Original::Private(id)),
+                ControlOrigin::View(ViewPlace::Reply(id), _version) => Some(Original::Private(id)),
                 _ => None,
             },
             _ => None,
@@ -55,56 +69,70 @@ impl Place {
     }
 }
 
-/// Tells the user that the app has received their interaction, and shows any response that came with the acknowledgement.
+/// Tells the user that the app has received their interaction, and shows any response that came
+/// with the acknowledgement.
 pub(super) async fn acknowledge(
     client: &Client,
     interaction: &Interaction,
     response: Value,
 ) -> Result<(), SlackError> {
     let mut call = client.open().await?;
-    let is_submission = matches!(&interaction.input, InteractionInput::Control(input) if input.gesture == Gesture::Submit);
+    let is_submission = match &interaction.input {
+        InteractionInput::Control(input) => input.gesture == Gesture::Submit,
+        _ => false,
+    };
     if is_submission {
         return acknowledge_submission(&mut call, interaction, response).await;
     }
 
     call.feature(AcknowledgeInteraction::new(interaction.user, interaction.id)).await?;
     if has_message(&response) {
-        let outcome = respond(&mut call, Place::of(interaction), &Arguments(response)).await;
+        let outcome =
+            respond(&mut call, ResponseTarget::of(interaction), &Arguments(response)).await;
         note_refusal(&mut call, "acknowledgement", outcome).await?;
     }
     Ok(())
 }
 
+/// Whether an acknowledgement contains something to show.
 fn has_message(response: &Value) -> bool {
     let keys = ["text", "markdown_text", "blocks", "attachments"];
     keys.iter().any(|key| !response[key].is_null() && response[key] != "")
 }
 
-/// Tells the user what happens to their form. They also get an answer if the app's response is invalid.
+/// Tells the user's client what happens to their form. The client gets an answer even if the app's
+/// response is invalid.
 async fn acknowledge_submission(
     call: &mut Call,
     interaction: &Interaction,
     response: Value,
 ) -> Result<(), SlackError> {
     let answered = answer_form(call, interaction, response).await;
-    let outcome = answered.as_ref().map_or(FormOutcome::Unreadable, Clone::clone);
-    call.feature(AnswerForm::new(interaction.user, interaction.id, outcome)).await?;
+    let form_outcome = match &answered {
+        Ok(form_outcome) => form_outcome.clone(),
+        Err(_) => FormOutcome::Unreadable,
+    };
+    call.feature(AnswerForm::new(interaction.user, interaction.id, form_outcome)).await?;
 
+    // Record the error, if there was one. A success has no JSON in which to look for a warning.
     note_refusal(call, "view_submission", answered.map(|_| Value::Null)).await?;
     Ok(())
 }
 
-/// Executes the `response_action` with which an app answers a submitted form.
+/// Executes the `response_action` with which an app answers a submitted form. Returns what the
+/// client does with the form.
 async fn answer_form(
     call: &mut Call,
     interaction: &Interaction,
     response: Value,
 ) -> Result<FormOutcome, SlackError> {
+    // The IDs of the open modals, ending with that of the form.
     let mut stack = interactions::open_modals(interaction);
     let step = match response["response_action"].as_str() {
         None => return Ok(FormOutcome::Close),
         Some("clear") => return Ok(FormOutcome::CloseAll),
         Some("errors") => return Ok(FormOutcome::Stay(form_errors(&response)?)),
+        // `None` replaces the form whatever its version is.
         Some("update") => Step::Update(None),
         Some("push") if stack.len() >= MODALS_MAX => {
             return Err(SlackError::new("push_limit_reached", ""));
@@ -116,9 +144,12 @@ async fn answer_form(
         Some(_) => return Err(SlackError::invalid("unknown `response_action`")),
     };
 
-    let view = View::check(call, Arguments(response).object("view")?, true).await?;
+    // The response has a view that replaces the form or goes on top of it.
+    let is_modal = true;
+    let view = View::check(call, Arguments(response).object("view")?, is_modal).await?;
     let ticket = interactions::trigger(call, interaction);
     view.show(call, &ticket, &stack, step).await?;
+    // The modal stays open, with no errors to show.
     Ok(FormOutcome::Stay(Vec::new()))
 }
 
@@ -135,21 +166,22 @@ pub(super) async fn respond_at_url(
     client: &Client,
     head: &Parts,
     body: RequestBody,
-    place: Place,
+    target: ResponseTarget,
 ) -> Outcome {
     let arguments = Arguments::read(head, body).await?;
     let mut call = client.open().await?;
-    let outcome = respond(&mut call, place, &arguments).await;
+    let outcome = respond(&mut call, target, &arguments).await;
     note_refusal(&mut call, "response_url", outcome).await
 }
 
 /// Deletes or replaces the original message, or sends a new one.
 async fn respond(
     call: &mut Call,
-    Place { user, room, original }: Place,
+    ResponseTarget { user, room, original }: ResponseTarget,
     arguments: &Arguments,
 ) -> Outcome {
     let is_deletion = arguments.flag("delete_original");
+    // There is nothing to delete, for example after a command.
     if is_deletion && original.is_none() {
         return Ok(json!({}));
     }
@@ -157,11 +189,13 @@ async fn respond(
     // As in Slack, the response to a click replaces its message unless it says otherwise.
     let is_replacement =
         arguments.text("replace_original").is_none() || arguments.flag("replace_original");
-    let affected = if is_deletion || is_replacement { original } else { None };
+    let original_to_change = if is_deletion || is_replacement { original } else { None };
+
+    // A private reply is deleted by replacing it with empty content.
     let content =
         if is_deletion { Content::default() } else { Content::of(call, &arguments.0).await? };
 
-    match affected {
+    match original_to_change {
         Some(Original::Message(message)) if is_deletion => {
             call.change(DeleteMessage::new(message.in_room(room))).await?;
         }
@@ -183,7 +217,7 @@ async fn send_new(
     arguments: &Arguments,
 ) -> Outcome {
     if arguments.0["response_type"] == "in_channel" {
-        match post(call, user, room, content, arguments).await {
+        match post_publicly(call, user, room, content, arguments).await {
             // The user still gets their answer, in private.
             Err(error) if is_posting_forbidden(&error) => {}
             outcome => return outcome,
@@ -195,18 +229,20 @@ async fn send_new(
     Ok(content.warn(json!({})))
 }
 
+/// Whether an error means that the app may not post in the conversation.
 fn is_posting_forbidden(SlackError(error): &SlackError) -> bool {
     matches!(error.code, "channel_not_found" | "not_in_channel" | "restricted_action")
 }
 
-async fn post(
+/// Posts a response as an ordinary message, which everyone in the conversation sees.
+async fn post_publicly(
     call: &mut Call,
     user: AccountId,
     room: RoomId,
     content: &Content,
     arguments: &Arguments,
 ) -> Outcome {
-    let conversation =
-        ids::find_channel(call, &ids::channel_with(call.account(), user, room)).await?;
+    let channel = ids::channel_with(call.account(), user, room);
+    let conversation = ids::find_channel(call, &channel).await?;
     chat::post(call, conversation, content, arguments).await
 }

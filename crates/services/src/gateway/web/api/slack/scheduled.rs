@@ -1,5 +1,8 @@
-//! The methods that schedule a message, and list and cancel scheduled ones. Blocks become text, because a scheduled
-//! message can only hold text.
+//! Slack's methods that schedule a message for later, and that list and cancel scheduled messages.
+//!
+//! A scheduled message can only hold text, so its blocks become text and the app gets a warning.
+//! The message already has the ID under which it will be sent, and the time in that ID is when it
+//! is due. Slack's `scheduled_message_id` is made from that ID.
 
 use std::time::Duration;
 
@@ -16,10 +19,12 @@ use super::conversations::page;
 use super::ids::{self, encode, find_channel};
 use super::{Arguments, Outcome, SlackError, chat, objects};
 
-fn id_of(mid: Mid) -> String {
+/// Slack's ID for the scheduled message that has this ID in chatty.
+fn scheduled_message_id(mid: Mid) -> String {
     encode('Q', mid.bits())
 }
 
+/// `chat.scheduleMessage`: schedules a message for the time in the argument `post_at`.
 pub(super) async fn schedule(call: &mut Call, arguments: &Arguments) -> Outcome {
     let seconds: f64 = arguments
         .required("post_at")?
@@ -33,7 +38,8 @@ pub(super) async fn schedule(call: &mut Call, arguments: &Arguments) -> Outcome 
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let channel = ids::channel_id(&conversation);
     let mut content = Content::of(call, &arguments.0).await?;
-    if content.layout.take().is_some() {
+    if content.layout.is_some() {
+        content.layout = None;
         content.warning = Some("a scheduled message has only text".into());
     }
 
@@ -45,12 +51,20 @@ pub(super) async fn schedule(call: &mut Call, arguments: &Arguments) -> Outcome 
         to.reply,
         extras.is_thread_only,
     );
+    // The mark keeps a text that looks like a poll from becoming one.
     let items = call.feature(request.marked_as_text()).await?;
     let MessageScheduled { message, .. } = response_to::<ScheduleMessage>(&items)?;
+    // Wait for replication. Slack's responses have no field for the result.
     call.level_after(items).await;
 
     let written = objects::written(call, message.mid, &content, arguments);
-    Ok(content.warn(json!({ "channel": channel, "scheduled_message_id": id_of(message.mid), "post_at": at_ms / 1000, "message": written })))
+    let response = json!({
+        "channel": channel,
+        "scheduled_message_id": scheduled_message_id(message.mid),
+        "post_at": at_ms / 1000,
+        "message": written,
+    });
+    Ok(content.warn(response))
 }
 
 /// The app's scheduled messages, including those that have failed.
@@ -58,6 +72,8 @@ async fn scheduled_messages(call: &mut Call) -> Result<Vec<Scheduled>, SlackErro
     Ok(call.query(ListPlans::default()).await?.scheduled)
 }
 
+/// `chat.scheduledMessages.list`: lists a page of the messages that are still waiting, in one
+/// channel or in all.
 pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
     let wanted_room = match arguments.text("channel") {
         Some(channel) => Some(find_channel(call, &channel).await?.id),
@@ -71,24 +87,34 @@ pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
     Ok(page("scheduled_messages", messages.into_iter().map(describe).collect(), arguments))
 }
 
+/// A scheduled message as an item of Slack's list.
 fn describe(Scheduled { message, content, .. }: Scheduled) -> Value {
+    // `to` is the recipient of a direct message.
     let channel = match content.to {
         Some(user) => encode('D', user.bits()),
         None => encode('C', message.room.bits()),
     };
-    let text = objects::mrkdwn(&content.text, &Default::default());
+    let no_mentions = Default::default();
+    let text = objects::mrkdwn(&content.text, &no_mentions);
     // A scheduled message's ID holds the time at which it is due.
     let post_at = message.mid.unix_ms() / 1000;
-    json!({ "id": id_of(message.mid), "channel_id": channel, "post_at": post_at, "text": text })
+    json!({
+        "id": scheduled_message_id(message.mid),
+        "channel_id": channel,
+        "post_at": post_at,
+        "text": text,
+    })
 }
 
+/// `chat.deleteScheduledMessage`: cancels a scheduled message. The response has a warning if a
+/// server might still send the message.
 pub(super) async fn cancel(call: &mut Call, arguments: &Arguments) -> Outcome {
     let id = arguments.required("scheduled_message_id")?;
     let room = find_channel(call, &arguments.required("channel")?).await?.id;
-    let scheduled = scheduled_messages(call)
-        .await?
-        .into_iter()
-        .find(|Scheduled { message, .. }| id_of(message.mid) == id && message.room == room);
+    let scheduled =
+        scheduled_messages(call).await?.into_iter().find(|Scheduled { message, .. }| {
+            scheduled_message_id(message.mid) == id && message.room == room
+        });
     let Some(scheduled) = scheduled else {
         return Err(SlackError::new(
             "invalid_scheduled_message_id",
@@ -96,7 +122,8 @@ pub(super) async fn cancel(call: &mut Call, arguments: &Arguments) -> Outcome {
         ));
     };
 
-    // A cancellation is confirmed once every server that could send the message has it. Repeating it asks whether they do.
+    // A cancellation is confirmed once every server that could send the message has it. `site` says
+    // which group of servers that is. Repeating the request asks whether they all have it.
     let request = CancelScheduled::new(scheduled.message, scheduled.content.site);
     for pause_ms in CONFIRMATION_PAUSES_MS {
         tokio::time::sleep(Duration::from_millis(pause_ms)).await;
