@@ -1,10 +1,13 @@
-//! Turns the body of a request to a paging webhook into [`Report`]s. A report describes one alert,
-//! which is either firing or resolved.
+//! Turns the body of a request to a paging webhook into [`Report`]s. A paging webhook receives
+//! alerts from a monitoring system and pages a user group. A report describes one alert, which is
+//! either firing or resolved. The webhook's handler calls [`reports`], and sends the result to the
+//! core in [`batches`].
 //!
-//! Alertmanager's JSON, which Grafana also sends, gives one report for each alert. Any other object
-//! gives a single report, whose alert ends only when someone acknowledges it.
+//! The *payload* is the JSON object in the body. Alertmanager's format, which Grafana also sends,
+//! gives one report for each alert. Any other payload gives a single report, whose alert ends only
+//! when someone acknowledges it.
 //!
-//! A sender doesn't repeat a refused request, so whatever is too long is cut instead.
+//! A sender doesn't repeat a refused request, so a text that is too long is shortened instead.
 
 use std::collections::BTreeMap;
 
@@ -18,11 +21,11 @@ use serde_json::Value;
 use super::HookError;
 use super::payload::{self, invalid};
 
-/// The most bytes of the reports in one request to the core.
+/// The maximum encoded size of the reports in one request to the core.
 const BATCH_BYTES_MAX: usize = 48 << 10;
-/// The most bytes of a label's name or value.
-const LABEL_BYTES_MAX: usize = 200;
-/// The keys in which other monitoring programs have their text.
+/// The maximum length of a label's name, and of its value. [`LABELS_BYTES_MAX`] limits the total.
+const LABEL_TEXT_BYTES_MAX: usize = 200;
+/// The keys under which a payload that is not Alertmanager's may have its text.
 const TEXT_KEYS: [&str; 6] = ["title", "summary", "message", "msg", "description", "body"];
 
 /// Parses a request's body. `request_key` identifies the alert if the body is not Alertmanager's.
@@ -37,21 +40,8 @@ pub(super) fn reports(body: &[u8], request_key: &[u8]) -> Result<Vec<Report>, Ho
         return Err(invalid(format!("alerts[{position}] is not an object; nothing was posted")));
     }
 
-    // Of several reports of one alert, the last counts.
-    let mut reports: Vec<Report> = Vec::new();
-    let mut positions = BTreeMap::new();
-    for report in alerts.iter().map(|alert| report(alert, &payload)) {
-        let key = (report.fingerprint, report.started_ms);
-        match positions.get(&key).and_then(|position| reports.get_mut(*position)) {
-            Some(earlier) => *earlier = report,
-            None => {
-                positions.insert(key, reports.len());
-                reports.push(report);
-            }
-        }
-    }
-
-    reports.extend(left_out(&payload));
+    let mut reports = deduplicate(alerts.iter().map(|alert| alertmanager_report(alert, &payload)));
+    reports.extend(truncation_report(&payload));
     if reports.is_empty() {
         return Err(invalid(r#""alerts" must be a list with at least one alert"#));
     }
@@ -59,6 +49,23 @@ pub(super) fn reports(body: &[u8], request_key: &[u8]) -> Result<Vec<Report>, Ho
     // Firing alerts come first, so that they are stored even if the rate limit stops the rest.
     reports.sort_by_key(Report::is_resolved);
     Ok(reports)
+}
+
+/// Keeps only the last report of each alert, at the position of that alert's first report.
+fn deduplicate(reports: impl Iterator<Item = Report>) -> Vec<Report> {
+    let mut unique: Vec<Report> = Vec::new();
+    let mut position_by_alert: BTreeMap<_, usize> = BTreeMap::new();
+    for report in reports {
+        let alert = (report.fingerprint, report.started_ms);
+        match position_by_alert.get(&alert) {
+            Some(&position) => unique[position] = report,
+            None => {
+                position_by_alert.insert(alert, unique.len());
+                unique.push(report);
+            }
+        }
+    }
+    unique
 }
 
 /// Whether a payload with these `alerts` is meant to be in Alertmanager's format.
@@ -70,6 +77,8 @@ fn is_from_alertmanager(payload: &Value, alerts: &[Value]) -> bool {
         return true;
     }
 
+    // An empty list of alerts also counts, unless the payload has a text to report instead. Slack's
+    // format has its text under "text".
     let has_empty_list = payload["alerts"].as_array().is_some_and(Vec::is_empty);
     let has_text = TEXT_KEYS.iter().chain(&["text"]).any(|key| payload.get(key).is_some());
     has_empty_list && !has_text
@@ -78,31 +87,30 @@ fn is_from_alertmanager(payload: &Value, alerts: &[Value]) -> bool {
 /// Splits reports into batches that each fit into one request to the core.
 pub(super) fn batches(reports: Vec<Report>) -> Vec<Vec<Report>> {
     let mut batches: Vec<Vec<Report>> = Vec::new();
-    let mut bytes = 0;
+    let mut last_batch_bytes = 0;
     for report in reports {
-        let size = to_bytes(&report).len();
-        match batches.last_mut() {
-            Some(last)
-                if last.len() < ALERTS_PER_REQUEST_MAX && bytes + size <= BATCH_BYTES_MAX =>
-            {
-                last.push(report);
-                bytes += size;
-            }
-            _ => {
-                batches.push(vec![report]);
-                bytes = size;
-            }
+        let report_bytes = to_bytes(&report).len();
+        if let Some(last_batch) = batches.last_mut()
+            && last_batch.len() < ALERTS_PER_REQUEST_MAX
+            && last_batch_bytes + report_bytes <= BATCH_BYTES_MAX
+        {
+            last_batch.push(report);
+            last_batch_bytes += report_bytes;
+        } else {
+            batches.push(vec![report]);
+            last_batch_bytes = report_bytes;
         }
     }
     batches
 }
 
+/// Hashes bytes to the 64 bits of a report's fingerprint.
 fn hash(bytes: &[u8]) -> u64 {
     blake3::hash(bytes).as_bytes().first_chunk().copied().map_or(0, u64::from_le_bytes)
 }
 
 /// Shortens a text that has more than `bytes_max` bytes, and marks the cut with an ellipsis.
-fn cut(mut text: String, bytes_max: usize) -> String {
+fn shorten(mut text: String, bytes_max: usize) -> String {
     if text.len() > bytes_max {
         text.truncate(text.floor_char_boundary(bytes_max - '…'.len_utf8()));
         text.push('…');
@@ -114,17 +122,17 @@ fn cut(mut text: String, bytes_max: usize) -> String {
 fn one_line(text: &str, bytes_max: usize) -> String {
     let is_space = |character: char| character.is_whitespace() || character.is_control();
     let words: Vec<_> = text.split(is_space).filter(|word| !word.is_empty()).collect();
-    cut(words.join(" "), bytes_max)
+    shorten(words.join(" "), bytes_max)
 }
 
 /// Cleans up each line of a description, and limits its total length.
 fn clean_description(text: &str) -> String {
     let lines: Vec<_> = text.trim().lines().map(|line| one_line(line, usize::MAX)).collect();
-    cut(lines.join("\n"), DESCRIPTION_BYTES_MAX)
+    shorten(lines.join("\n"), DESCRIPTION_BYTES_MAX)
 }
 
-/// Any JSON value as text. A missing value is empty.
-fn string(value: &Value) -> String {
+/// Converts any JSON value to text. A missing or null value gives an empty text.
+fn to_text(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
         Value::String(text) => text.clone(),
@@ -155,40 +163,44 @@ fn time_ms(value: &Value) -> Option<u64> {
 
 /// Converts a JSON object into as many labels as fit, with `severity` first and the rest by name.
 /// `alertname` is left out if it only repeats the title.
-fn labels(all: &Value, title: &str) -> Vec<Label> {
-    let label = |(name, value): (&String, &Value)| Label {
-        name: one_line(name, LABEL_BYTES_MAX),
-        value: one_line(&string(value), LABEL_BYTES_MAX),
+fn labels(object: &Value, title: &str) -> Vec<Label> {
+    let to_label = |(name, value): (&String, &Value)| Label {
+        name: one_line(name, LABEL_TEXT_BYTES_MAX),
+        value: one_line(&to_text(value), LABEL_TEXT_BYTES_MAX),
     };
-    let mut labels: Vec<_> = all.as_object().into_iter().flatten().map(label).collect();
+    let mut labels: Vec<_> = object.as_object().into_iter().flatten().map(to_label).collect();
     labels.retain(|label| label.name != "alertname" || label.value != title);
+    // `false` sorts before `true`.
     labels.sort_by_key(|label| (label.name != "severity", label.name.clone()));
 
-    let mut bytes = 0;
+    let mut total_bytes = 0;
     labels.retain(|label| {
-        bytes += label.bytes();
-        bytes <= LABELS_BYTES_MAX
+        total_bytes += label.bytes();
+        total_bytes <= LABELS_BYTES_MAX
     });
     labels
 }
 
 /// The report for one of the alerts in Alertmanager's payload.
-fn report(alert: &Value, payload: &Value) -> Report {
+fn alertmanager_report(alert: &Value, payload: &Value) -> Report {
     let annotations = &alert["annotations"];
-    let titles = [&annotations["summary"], &annotations["title"], &alert["labels"]["alertname"]];
-    let mut titles = titles.into_iter().map(|title| one_line(&string(title), TITLE_BYTES_MAX));
-    let title = titles.find(|title| !title.is_empty()).unwrap_or_else(|| "Alert".into());
+    let title = [&annotations["summary"], &annotations["title"], &alert["labels"]["alertname"]]
+        .into_iter()
+        .map(|candidate| one_line(&to_text(candidate), TITLE_BYTES_MAX))
+        .find(|candidate| !candidate.is_empty())
+        .unwrap_or_else(|| "Alert".into());
     let description = annotations.get("description").unwrap_or(&annotations["message"]);
 
     let started_ms = time_ms(&alert["startsAt"]);
     let status = alert.get("status").unwrap_or(&payload["status"]);
-    let resolved_ms = time_ms(&alert["endsAt"]).or(started_ms).unwrap_or(0);
+    // Any `Some` marks a report as resolved, so a resolved alert needs a time even if it has none.
+    let ended_ms = time_ms(&alert["endsAt"]).or(started_ms).unwrap_or(0);
 
     Report {
         fingerprint: fingerprint(alert),
         started_ms,
-        resolved_ms: (*status == "resolved").then_some(resolved_ms),
-        description: clean_description(&string(description)),
+        resolved_ms: (*status == "resolved").then_some(ended_ms),
+        description: clean_description(&to_text(description)),
         labels: labels(&alert["labels"], &title),
         title,
         source: link(&alert["generatorURL"]),
@@ -205,17 +217,19 @@ fn fingerprint(alert: &Value) -> u64 {
     }
 
     let labels = alert["labels"].as_object().into_iter().flatten();
-    let sorted: BTreeMap<_, _> = labels.map(|(name, value)| (name, string(value))).collect();
+    let sorted: BTreeMap<_, _> = labels.map(|(name, value)| (name, to_text(value))).collect();
     hash(format!("{sorted:?}").as_bytes())
 }
 
-/// An additional report that says how many alerts Alertmanager has left out, if there are any.
-fn left_out(payload: &Value) -> Option<Report> {
+/// An additional report that says how many alerts Alertmanager has left out because of its
+/// `max_alerts` setting. Returns `None` if it has left out none.
+fn truncation_report(payload: &Value) -> Option<Report> {
     let count = payload["truncatedAlerts"].as_u64().filter(|count| *count > 0)?;
     Some(Report {
         fingerprint: hash(format!("truncated {}", payload["groupKey"]).as_bytes()),
         title: format!("The sender has left out {count} of its alerts"),
         description: "Look at them there, and set max_alerts to 0.".into(),
+        // This title doesn't come from a label, so there is no repetition to leave out.
         labels: labels(&payload["groupLabels"], ""),
         source: link(&payload["externalURL"]),
         ..Report::default()
@@ -230,17 +244,20 @@ fn generic_report(payload: &Value, request_key: &[u8]) -> Result<Report, HookErr
         ));
     }
 
+    // The payload may be a message in Slack's format. Take its text without the markup.
     let slack_text = summary::plain(&chatty_archive::slack::payload_text(payload));
-    let mut texts: Vec<_> = TEXT_KEYS.map(|key| string(&payload[key])).into_iter().collect();
+    let mut texts: Vec<_> = TEXT_KEYS.map(|key| to_text(&payload[key])).into_iter().collect();
     // The text of a Slack message comes after "title", and before the other keys.
     texts.insert(1, slack_text);
 
     let text = texts.join("\n");
-    let mut lines = text.lines().filter(|line| !one_line(line, usize::MAX).is_empty());
+    let is_blank = |line: &str| one_line(line, usize::MAX).is_empty();
+    let mut lines = text.lines().filter(|line| !is_blank(line));
     let (title, description) = match lines.next() {
         // A first line that is too long for a title is kept whole in the description.
         Some(first) if first.len() > TITLE_BYTES_MAX => (first, text.clone()),
         Some(first) => (first, lines.collect::<Vec<_>>().join("\n")),
+        // The payload has no text under any known key, so show its JSON.
         None => ("Alert", payload.to_string()),
     };
     Ok(Report {
@@ -257,7 +274,7 @@ mod tests {
 
     use super::*;
 
-    fn read(payload: &Value) -> Vec<Report> {
+    fn reports_of(payload: &Value) -> Vec<Report> {
         reports(payload.to_string().as_bytes(), b"key").unwrap()
     }
 
@@ -274,8 +291,9 @@ mod tests {
             })
         };
         let alerts = [alert("resolved", "db1"), alert("resolved", "db2"), alert("firing", "db2")];
+        // The second report of db2 replaces the first, and db1 comes last because it is resolved.
         let [firing, left_out, resolved] =
-            <[Report; 3]>::try_from(read(&json!({ "alerts": alerts, "truncatedAlerts": 7 })))
+            <[Report; 3]>::try_from(reports_of(&json!({ "alerts": alerts, "truncatedAlerts": 7 })))
                 .unwrap();
         assert_eq!((firing.started_ms, firing.resolved_ms), (Some(1_798_761_600_123), None));
         assert_eq!((firing.title.as_str(), firing.runbook.as_str()), ("Disk is full", ""));
@@ -293,7 +311,7 @@ mod tests {
             (json!({ "title": "Down", "message": "ping" }), "Down", "ping"),
             (json!({ "code": 7 }), "Alert", r#"{"code":7}"#),
         ] {
-            let report = read(&payload).remove(0);
+            let report = reports_of(&payload).remove(0);
             assert_eq!((report.title.as_str(), report.description.as_str()), (title, description));
         }
     }
@@ -322,11 +340,13 @@ mod tests {
                     "fingerprint": number.to_string(),
                 })
             };
-            let mut all = read(&json!({ "alerts": Vec::from_iter((0..70).map(alert)) }));
-            all.extend(read(&json!({ "msg": long })));
+            let mut all = reports_of(&json!({ "alerts": Vec::from_iter((0..70).map(alert)) }));
+            all.extend(reports_of(&json!({ "msg": long })));
             assert!(all.iter().all(Report::is_valid), "{long:.8?}");
+
             let batches = batches(all);
             assert_eq!(batches.iter().map(Vec::len).sum::<usize>(), 71);
+            // An encoded batch has one more byte than its reports, for their number.
             assert!(batches.iter().all(|batch| to_bytes(batch).len() <= BATCH_BYTES_MAX + 1));
         }
     }

@@ -1,5 +1,8 @@
-//! Turns a webhook request's body into a message. Senders label bodies carelessly, so the
-//! `Content-Type` is ignored.
+//! Turns the body of a request to an incoming webhook into the message to post.
+//!
+//! The *payload* is a JSON object in Slack's format, such as `{"text":"Hello"}`. It is either the
+//! whole body, or the field `payload` of a URL-encoded form. Senders label bodies carelessly, so
+//! the `Content-Type` is ignored, and the common mistakes of shell scripts are repaired.
 
 use std::fmt::Write as _;
 
@@ -13,11 +16,14 @@ use super::HookError;
 
 /// The form field that holds the JSON.
 const FORM_FIELD: &str = "payload";
+/// The character with which some programs begin a UTF-8 text.
+const BYTE_ORDER_MARK: char = '\u{feff}';
 /// The last line of a message that was too long.
-const SHORTENED: &str = "\n… (message shortened)";
-/// The end of a code block.
-const FENCE: &str = "\n```";
+const SHORTENED_NOTE: &str = "\n… (message shortened)";
+/// The line that ends a code block in Markdown. The same backticks also begin a block.
+const CLOSING_FENCE: &str = "\n```";
 
+/// The error for a body that can't be understood, with the code that Slack uses.
 pub(super) fn invalid(reason: impl Into<String>) -> HookError {
     HookError::new(StatusCode::BAD_REQUEST, "invalid_payload", reason)
 }
@@ -25,12 +31,15 @@ pub(super) fn invalid(reason: impl Into<String>) -> HookError {
 /// What a request asks to post.
 #[derive(Debug)]
 pub(super) struct Message {
-    /// It is not empty, and fits.
+    /// The text in chatty's Markdown. It is not empty, and has at most [`TEXT_BYTES_MAX`] bytes.
     pub(super) text: String,
+    /// How to draw the payload's blocks and attachments. With `None`, only the text is shown.
     pub(super) layout: Option<Layout>,
+    /// Whether the payload has `"urgent": true`.
     pub(super) is_urgent: bool,
 }
 
+/// Reads the message from a request's body.
 pub(super) fn message(body: &[u8]) -> Result<Message, HookError> {
     let payload = parse(&String::from_utf8_lossy(body))?;
     let text = slack::payload_text(&payload).replace("\r\n", "\n");
@@ -40,23 +49,26 @@ pub(super) fn message(body: &[u8]) -> Result<Message, HookError> {
         return Err(HookError::new(StatusCode::BAD_REQUEST, "no_text", reason));
     }
 
-    // A sender can't be warned, so blocks that can't be stored are only shown as text.
+    // A sender can't be warned, so blocks that can't be stored are only shown as text. The default
+    // argument is an empty directory of Slack's user and channel IDs.
+    let used_bytes = text.len();
     let layout =
-        slack::message_layout(&payload, &Default::default(), text.len()).unwrap_or_default();
-    // Any other value is the sender's own data, which must not cost it the message.
-    Ok(Message { text: shorten(text), layout, is_urgent: payload["urgent"] == true })
+        slack::message_layout(&payload, &Default::default(), used_bytes).unwrap_or_default();
+
+    // A sender may use "urgent" for data of its own, so any other value is ignored, not refused.
+    let is_urgent = payload["urgent"] == true;
+    Ok(Message { text: shorten(text), layout, is_urgent })
 }
 
-/// Reads JSON, or a form with the JSON in [`FORM_FIELD`].
+/// Reads the payload from a body that is either JSON, or a form with the JSON in [`FORM_FIELD`].
 pub(super) fn parse(body: &str) -> Result<Value, HookError> {
-    let body = body.trim_start_matches('\u{feff}').trim_start();
+    let body = body.trim_start_matches(BYTE_ORDER_MARK).trim_start();
     let field = form_urlencoded::parse(body.as_bytes()).find(|(name, _)| name == FORM_FIELD);
-    let parsed = match field.filter(|_| !body.starts_with('{')) {
-        // `curl -d 'payload={…}'` does not encode the JSON, so `&` ends the field too early.
-        Some((_, json)) => parse_json(&json).or_else(|error| {
-            body.split_once('=').and_then(|(_, raw)| parse_json(raw).ok()).ok_or(error)
-        }),
-        None => parse_json(body),
+    // A JSON object is never a form, even if one of its strings contains `&payload=`.
+    let is_json_object = body.starts_with('{');
+    let parsed = match field {
+        Some((_, decoded_field)) if !is_json_object => parse_form(body, &decoded_field),
+        _ => parse_json(body),
     };
 
     let expected = r#"send a JSON object such as {"text":"Hello"}"#;
@@ -67,20 +79,37 @@ pub(super) fn parse(body: &str) -> Result<Value, HookError> {
     }
 }
 
+/// Parses the JSON in a form. `decoded_field` is the value of the form's [`FORM_FIELD`].
+fn parse_form(body: &str, decoded_field: &str) -> serde_json::Result<Value> {
+    let error = match parse_json(decoded_field) {
+        Ok(payload) => return Ok(payload),
+        Err(error) => error,
+    };
+
+    // `curl -d 'payload={…}'` does not encode the JSON, so an `&` in it ends the field too early.
+    // Try everything after the first `=` instead, without decoding it.
+    let Some((_, unencoded)) = body.split_once('=') else { return Err(error) };
+    parse_json(unencoded).map_err(|_| error)
+}
+
 /// Parses JSON whose strings may hold unescaped control characters, as they do when a shell script
 /// inserts a command's output.
 fn parse_json(json: &str) -> serde_json::Result<Value> {
     let mut repaired = String::with_capacity(json.len());
-    let mut is_string = false;
-    let mut is_escaped = false;
+    let mut is_in_string = false;
+    let mut follows_backslash = false;
     for character in json.chars() {
-        if is_string && character < ' ' {
+        if is_in_string && character < ' ' {
             let _ = write!(repaired, "\\u{:04x}", u32::from(character));
         } else {
             repaired.push(character);
         }
-        is_string ^= character == '"' && !is_escaped;
-        is_escaped = character == '\\' && !is_escaped;
+
+        if character == '"' && !follows_backslash {
+            is_in_string = !is_in_string;
+        }
+        // A backslash that is itself escaped does not escape the next character.
+        follows_backslash = character == '\\' && !follows_backslash;
     }
     serde_json::from_str(&repaired)
 }
@@ -90,11 +119,17 @@ fn shorten(mut text: String) -> String {
     if text.len() <= TEXT_BYTES_MAX {
         return text;
     }
-    text.truncate(text.floor_char_boundary(TEXT_BYTES_MAX - FENCE.len() - SHORTENED.len()));
-    if text.lines().filter(|line| line.starts_with(FENCE.trim_start())).count() % 2 == 1 {
-        text.push_str(FENCE);
+
+    let kept_bytes_max = TEXT_BYTES_MAX - CLOSING_FENCE.len() - SHORTENED_NOTE.len();
+    text.truncate(text.floor_char_boundary(kept_bytes_max));
+
+    // After an odd number of fences, the cut is inside a code block, which must be closed.
+    let backticks = CLOSING_FENCE.trim_start();
+    let fence_count = text.lines().filter(|line| line.starts_with(backticks)).count();
+    if fence_count % 2 == 1 {
+        text.push_str(CLOSING_FENCE);
     }
-    text + SHORTENED
+    text + SHORTENED_NOTE
 }
 
 #[cfg(test)]
@@ -147,9 +182,9 @@ mod tests {
         assert_eq!(shorten(longest.clone()), longest);
         for start in ["", "a", "ab", "abc"] {
             let text = shorten(format!("{start}{}", "😀".repeat(TEXT_BYTES_MAX)));
-            assert!(text.len() <= TEXT_BYTES_MAX && text.ends_with(&format!("😀{SHORTENED}")));
+            assert!(text.len() <= TEXT_BYTES_MAX && text.ends_with(&format!("😀{SHORTENED_NOTE}")));
         }
         let code = shorten(format!("log:\n```\n{longest}\n```"));
-        assert!(code.len() <= TEXT_BYTES_MAX && code.ends_with(&format!("x\n```{SHORTENED}")));
+        assert!(code.len() <= TEXT_BYTES_MAX && code.ends_with(&format!("x\n```{SHORTENED_NOTE}")));
     }
 }
