@@ -1,4 +1,10 @@
-//! `/health` and `/metrics`, on the web app's listeners and on the `[monitoring]` listener.
+//! Serves the routes that monitoring systems and load balancers poll.
+//!
+//! The handlers of `/health` and `/metrics` are here, and `routes.rs` also calls them for the web
+//! app's listeners. How much they reveal depends on the [`Audience`].
+//!
+//! This file also runs the separate listener that `[monitoring]` in `server.toml` can enable. That
+//! listener speaks plain HTTP, and serves only those two routes, `/ready` and `/majority`.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -20,14 +26,14 @@ use super::listen::bind;
 use crate::config::Monitoring;
 use crate::monitoring::Monitor;
 
-/// The most connections to the monitoring listener. Further ones are closed.
+/// The maximum number of open connections to the monitoring listener. Further ones are closed.
 const CONNECTIONS_MAX: usize = 64;
 /// The time for a connection's one request and its response.
-const CONNECTION_LIMIT: Duration = Duration::from_secs(10);
-/// The largest head of a request, in bytes.
+const CONNECTION_TIMEOUT: Duration = Duration::from_secs(10);
+/// The maximum size of a request's first line and headers.
 const HEAD_BYTES_MAX: usize = 16 << 10;
-/// The pause after a failure to listen or to accept.
-const RETRY_AFTER: Duration = Duration::from_secs(1);
+/// The pause after a failure to accept a connection.
+const ACCEPT_ERROR_DELAY: Duration = Duration::from_secs(1);
 
 /// Who sent a request, which decides how much the response reveals.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -38,7 +44,7 @@ pub(super) enum Audience {
     Public,
 }
 
-/// Responds to `GET /health`.
+/// Responds to `GET /health`. The status is 503 if the cluster has a problem. Warnings don't count.
 pub(super) async fn health(monitor: &Monitor, audience: Audience) -> HttpResponse {
     let Some((problems, warnings)) = monitor.problems().await else { return stopping() };
     let is_healthy = problems.is_empty();
@@ -59,7 +65,7 @@ pub(super) async fn health(monitor: &Monitor, audience: Audience) -> HttpRespons
     response
 }
 
-/// Responds to `GET /metrics`.
+/// Responds to `GET /metrics` in Prometheus's text format, but only for an operator.
 pub(super) async fn metrics(monitor: &Monitor, audience: Audience) -> HttpResponse {
     if audience == Audience::Public {
         let reason = "metrics are not public; see the [monitoring] section of server.toml";
@@ -71,6 +77,7 @@ pub(super) async fn metrics(monitor: &Monitor, audience: Audience) -> HttpRespon
     response
 }
 
+/// The response if the monitor can't answer because the server is stopping.
 fn stopping() -> HttpResponse {
     plain_text(StatusCode::SERVICE_UNAVAILABLE, "stopping")
 }
@@ -78,13 +85,15 @@ fn stopping() -> HttpResponse {
 /// Runs the `[monitoring]` listener, if there is one, until the task is aborted.
 pub(crate) async fn serve_monitoring(config: Monitoring, gateway: WebGateway) {
     let Some(address) = config.listen else { return };
-    let failures = &gateway.0.monitor.bind_failures;
-    let attempt = || bind(address, &[]);
-    let listener = failures.listen("monitoring", address, attempt(), attempt).await;
+    // If binding fails, `listen` reports the failure and binds again until it succeeds.
+    let try_bind = || bind(address, &[]);
+    let bind_failures = &gateway.0.monitor.bind_failures;
+    let listener = bind_failures.listen("monitoring", address, try_bind(), try_bind).await;
+
     let mut connections = JoinSet::new();
     loop {
         let Ok((stream, from)) = listener.accept().await else {
-            tokio::time::sleep(RETRY_AFTER).await;
+            tokio::time::sleep(ACCEPT_ERROR_DELAY).await;
             continue;
         };
 
@@ -96,13 +105,13 @@ pub(crate) async fn serve_monitoring(config: Monitoring, gateway: WebGateway) {
         let limit =
             if audience == Audience::Public { CONNECTIONS_MAX / 2 } else { CONNECTIONS_MAX };
         if connections.len() < limit {
-            connections.spawn(serve(stream, gateway.clone(), audience));
+            connections.spawn(serve_connection(stream, gateway.clone(), audience));
         }
     }
 }
 
 /// Serves the one request of a connection to the `[monitoring]` listener.
-async fn serve(stream: TcpStream, gateway: WebGateway, audience: Audience) {
+async fn serve_connection(stream: TcpStream, gateway: WebGateway, audience: Audience) {
     let gateway = &gateway;
     let service = service_fn(|request: Request<Incoming>| async move {
         Ok::<_, Infallible>(respond(gateway, request, audience).await)
@@ -114,9 +123,10 @@ async fn serve(stream: TcpStream, gateway: WebGateway, audience: Audience) {
         .serve_connection(TokioIo::new(stream), service);
 
     // If the connection fails or times out, there is nobody to report the error to.
-    let _ = tokio::time::timeout(CONNECTION_LIMIT, connection).await;
+    let _ = tokio::time::timeout(CONNECTION_TIMEOUT, connection).await;
 }
 
+/// Routes a request that has arrived at the `[monitoring]` listener.
 async fn respond(
     gateway: &WebGateway,
     request: Request<Incoming>,
@@ -126,6 +136,7 @@ async fn respond(
     match (request.method(), request.uri().path()) {
         (&Method::GET | &Method::HEAD, "/health") => health(monitor, audience).await,
         (&Method::GET | &Method::HEAD, "/metrics") => metrics(monitor, audience).await,
+        // Unlike `WebGateway::ready`, this never suspends the web app's listeners.
         (&Method::GET | &Method::HEAD, "/ready") => match gateway.accepts_clients().await {
             Ok(()) => plain_text(StatusCode::OK, gateway.0.name.as_str()),
             Err(reason) => plain_text(StatusCode::SERVICE_UNAVAILABLE, reason),

@@ -1,8 +1,12 @@
 //! Checks the `Host` and `Origin` headers of requests, and finds a client's address behind a proxy.
 //!
-//! Other websites must not be able to use this server. Browsers let their pages open sockets to
-//! this machine, so `Origin` is checked. Their names can also be pointed at this machine (DNS
+//! Other websites must not be able to use this server. Browsers let any website open a WebSocket to
+//! this machine, so `Origin` is checked. A website can also point its own name at this machine (DNS
 //! rebinding), so `Host` is checked too.
+//!
+//! In `https://chat.example.org:8443`, the whole text is an *origin*, `chat.example.org:8443` is
+//! its *authority*, and `chat.example.org` is its *host*. Despite its name, the `Host` header holds
+//! an authority.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -15,107 +19,117 @@ use crate::config::{Proxies, is_loopback};
 
 const FORWARDED_FOR: &str = "x-forwarded-for";
 
-/// This server's host names and the web origins of its cluster.
+/// The hosts and origins that requests to this server may have. `site.rs` works them out.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Origins {
-    name: ServerName,
+    /// This server's name, for error messages.
+    server_name: ServerName,
+    /// The hosts that name this server, in lower case.
     hosts: BTreeSet<String>,
+    /// The origins of the cluster's web apps, in the form that [`normalize_origin`] returns.
     origins: BTreeSet<String>,
 }
 
 impl Origins {
     pub(super) fn new<'a>(
-        name: ServerName,
+        server_name: ServerName,
         hosts: impl Iterator<Item = &'a str>,
         origins: impl Iterator<Item = &'a str>,
     ) -> Self {
         let hosts = hosts.map(str::to_ascii_lowercase).collect();
-        Self { name, hosts, origins: origins.map(normalize).collect() }
+        Self { server_name, hosts, origins: origins.map(normalize_origin).collect() }
     }
 
-    /// Returns the requested host if it names this server. `local` is the connection's local
-    /// address.
+    /// Checks that the request's `Host` header names this server, and returns the header's value.
+    /// `local` is the connection's local address.
     ///
     /// # Errors
     /// Why the request is refused.
-    pub(super) fn host<'a>(
+    pub(super) fn check_host<'a>(
         &self,
         headers: &'a HeaderMap,
         local: SocketAddr,
     ) -> Result<&'a str, String> {
-        let host = single_header(headers, HOST)
+        let authority = single_header(headers, HOST)
             .ok_or("the request must have exactly one `Host` header")?;
-        let name = host_of(host).to_ascii_lowercase();
-        let local = local.ip().to_canonical();
-        let is_local_address =
-            name.trim_matches(['[', ']']).parse().is_ok_and(|ip: IpAddr| ip == local);
-        let is_over_loopback = is_loopback(&name) && local.is_loopback();
-        if is_local_address || is_over_loopback || self.hosts.contains(&name) {
-            return Ok(host);
+        let host = host_of(authority).to_ascii_lowercase();
+
+        // Besides the known hosts, accept the IP address at which the connection has arrived, and
+        // any loopback host on a loopback connection.
+        let local_ip = local.ip().to_canonical();
+        let is_local_ip =
+            host.trim_matches(['[', ']']).parse().is_ok_and(|ip: IpAddr| ip == local_ip);
+        let is_over_loopback = is_loopback(&host) && local_ip.is_loopback();
+        if is_local_ip || is_over_loopback || self.hosts.contains(&host) {
+            return Ok(authority);
         }
 
         Err(format!(
-            "{} does not serve the host {name:?}; to allow it, set address in the [web] section of its server.toml",
-            self.name
+            "{} does not serve the host {host:?}; to allow it, set address in the [web] section \
+             of its server.toml",
+            self.server_name
         ))
     }
 
-    /// Whether the origin `page` belongs to the cluster, or to `host`, the name by which the
-    /// request reached this server.
-    pub(super) fn contains(&self, page: &str, host: &str) -> bool {
-        let is_own = |scheme: &str| {
-            let own = page.strip_prefix(scheme).and_then(|rest| rest.strip_prefix("://"));
-            own.is_some_and(|own| own.eq_ignore_ascii_case(host))
+    /// Whether `origin` is one of the cluster's, or the one at which the request has reached this
+    /// server. `own_authority` is the result of [`Self::check_host`].
+    pub(super) fn contains(&self, origin: &str, own_authority: &str) -> bool {
+        let is_own_with_scheme = |scheme: &str| {
+            let authority = origin.strip_prefix(scheme).and_then(|rest| rest.strip_prefix("://"));
+            authority.is_some_and(|authority| authority.eq_ignore_ascii_case(own_authority))
         };
         // This server serves plain HTTP only to its own machine.
-        is_own("https")
-            || (is_loopback_authority(host) && is_own("http"))
-            || self.origins.contains(&normalize(page))
+        is_own_with_scheme("https")
+            || (is_loopback_authority(own_authority) && is_own_with_scheme("http"))
+            || self.origins.contains(&normalize_origin(origin))
     }
 
-    /// Returns the request's origin, if it has one. It must belong to the cluster or to `host`,
-    /// which is this server.
+    /// Checks the request's `Origin` header with [`Self::contains`], and returns the header's
+    /// value. A request without that header passes, and gives `None`.
     ///
     /// # Errors
     /// Why the request is refused.
-    pub(super) fn origin<'a>(
+    pub(super) fn check_origin<'a>(
         &self,
         headers: &'a HeaderMap,
-        host: &str,
+        own_authority: &str,
     ) -> Result<Option<&'a str>, String> {
         if !headers.contains_key(ORIGIN) {
-            return Ok(None); // not a browser
+            return Ok(None);
         }
-        let page = single_header(headers, ORIGIN).unwrap_or_default();
-        if self.contains(page, host) {
-            return Ok(Some(page));
+
+        // A repeated or unreadable header becomes the empty origin, which is refused.
+        let origin = single_header(headers, ORIGIN).unwrap_or_default();
+        if self.contains(origin, own_authority) {
+            return Ok(Some(origin));
         }
 
         Err(format!(
-            "the origin {page:?} does not belong to this cluster; to allow it, set it as page under \
-             [[servers]] in the server.toml of {}",
-            self.name
+            "the origin {origin:?} does not belong to this cluster; to allow it, set it as page \
+             under [[servers]] in the server.toml of {}",
+            self.server_name
         ))
     }
 }
 
-/// Returns the client's address: that of the connection, or the one that a trusted proxy reports.
+/// Returns the client's address. That is `peer`, the connection's remote address, unless `peer` is
+/// a trusted proxy that reports another address in `X-Forwarded-For`.
 pub(super) fn client_address(peer: IpAddr, headers: &HeaderMap, trusted: &Proxies) -> IpAddr {
     let mut client = peer.to_canonical();
     let values = headers.get_all(FORWARDED_FOR).iter().filter_map(|value| value.to_str().ok());
-    let list: Vec<&str> = values.flat_map(|value| value.split(',')).collect();
+    let hops: Vec<&str> = values.flat_map(|value| value.split(',')).collect();
 
-    // Each proxy appends its peer, so read from the end. Anything that the client supplied comes
-    // first.
-    for hop in list.into_iter().rev() {
+    // Each proxy appends the address of its own peer, so walk backwards from this server. An entry
+    // is believed only if a trusted proxy has appended it, because a client can forge the others.
+    for hop in hops.into_iter().rev() {
         if !trusted.contains(&client) {
             break;
         }
         let hop = hop.trim();
         let without_port = hop.trim_matches(['[', ']']).parse::<IpAddr>();
         let with_port = hop.parse::<SocketAddr>().map(|address| address.ip());
-        let Ok(next) = without_port.or(with_port) else { break };
-        client = next.to_canonical();
+        let Ok(hop_ip) = without_port.or(with_port) else { break };
+        client = hop_ip.to_canonical();
     }
     client
 }
@@ -137,26 +151,28 @@ fn single_header(headers: &HeaderMap, name: impl AsHeaderName) -> Option<&str> {
     Some(value)
 }
 
-/// Whether a host, with or without a port, is loopback.
+/// Whether an authority's host is `localhost` or a loopback address.
 pub(super) fn is_loopback_authority(authority: &str) -> bool {
     is_loopback(&host_of(authority).to_ascii_lowercase())
 }
 
-/// Strips the port from `host:port`. An IPv6 address keeps its brackets.
+/// Strips the port, if there is one, from an authority. An IPv6 address keeps its brackets.
 pub(super) fn host_of(authority: &str) -> &str {
     match authority.rsplit_once(':') {
+        // In `[::1]`, the last colon is part of the address.
         Some((host, port)) if !port.ends_with(']') => host,
         _ => authority,
     }
 }
 
-/// Normalizes an origin, treating all loopback names as the same.
-fn normalize(page: &str) -> String {
-    let page = page.to_ascii_lowercase();
-    let Some((scheme, authority)) = page.split_once("://") else { return page };
+/// Converts an origin to lower case, and replaces any loopback host with `localhost`, so that
+/// equivalent origins compare equal.
+fn normalize_origin(origin: &str) -> String {
+    let origin = origin.to_ascii_lowercase();
+    let Some((scheme, authority)) = origin.split_once("://") else { return origin };
     let host = host_of(authority);
     if !is_loopback(host) {
-        return page;
+        return origin;
     }
 
     let port_suffix = authority.get(host.len()..).unwrap_or_default();
@@ -170,7 +186,8 @@ mod tests {
     use super::*;
     use crate::gateway::web::site::tests::fixed_site;
 
-    /// The origins of `s1` at this address, with this `[web]` section.
+    /// What a server at `addr` with this `[web]` section accepts. Its cluster also has a server at
+    /// `127.0.0.1:7401`.
     fn origins(addr: &str, web: &str) -> Origins {
         fixed_site(addr, web).allowed
     }
@@ -185,47 +202,52 @@ mod tests {
 
     #[test]
     fn only_own_host_names_are_accepted() {
-        let here = origins("127.0.0.1:7400", "");
-        let there = origins("10.0.0.1:7400", "address = \"https://chat.example.org\"");
-        let knows = |origins: &Origins, local: &str, host: &str| {
-            origins.host(&headers(&[("host", host)]), local.parse().unwrap()).is_ok()
+        let loopback = origins("127.0.0.1:7400", "");
+        let public = origins("10.0.0.1:7400", "address = \"https://chat.example.org\"");
+        let accepts = |origins: &Origins, local: &str, host: &str| {
+            origins.check_host(&headers(&[("host", host)]), local.parse().unwrap()).is_ok()
         };
         for host in ["127.0.0.1:7400", "localhost:7400", "[::1]:7400", "LOCALHOST", "127.0.0.1:9"] {
-            assert!(knows(&here, "127.0.0.1:7400", host), "{host}");
-            assert!(!knows(&there, "10.0.0.1:443", host), "{host}");
+            assert!(accepts(&loopback, "127.0.0.1:7400", host), "{host}");
+            assert!(!accepts(&public, "10.0.0.1:443", host), "{host}");
         }
         for host in ["chat.example.org", "Chat.Example.org:443", "10.0.0.1:7400"] {
-            assert!(knows(&there, "10.0.0.1:443", host), "{host}");
+            assert!(accepts(&public, "10.0.0.1:443", host), "{host}");
         }
         for host in
             ["evil.example", "chat.example.org.evil.example", "10.0.0.2", "", "localhost.evil"]
         {
-            assert!(!knows(&here, "127.0.0.1:7400", host), "{host}");
-            assert!(!knows(&there, "10.0.0.1:443", host), "{host}");
+            assert!(!accepts(&loopback, "127.0.0.1:7400", host), "{host}");
+            assert!(!accepts(&public, "10.0.0.1:443", host), "{host}");
         }
         let twice = headers(&[("host", "localhost"), ("host", "evil.example")]);
-        assert!(here.host(&twice, "127.0.0.1:7400".parse().unwrap()).is_err());
+        assert!(loopback.check_host(&twice, "127.0.0.1:7400".parse().unwrap()).is_err());
     }
 
     #[test]
     fn only_cluster_origins_are_accepted() {
-        let here = origins("127.0.0.1:7400", "");
-        let there = origins("10.0.0.1:7400", "address = \"https://chat.example.org\"");
-        let is_allowed = |origins: &Origins, host: &str, page: &str| {
-            origins.origin(&headers(&[("origin", page)]), host).is_ok()
+        let loopback = origins("127.0.0.1:7400", "");
+        let public = origins("10.0.0.1:7400", "address = \"https://chat.example.org\"");
+        let is_allowed = |origins: &Origins, host: &str, origin: &str| {
+            origins.check_origin(&headers(&[("origin", origin)]), host).is_ok()
         };
-        let others = ["http://127.0.0.1:7401", "http://localhost:7401", "http://[::1]:7400"];
-        for page in ["http://127.0.0.1:7400"].into_iter().chain(others) {
-            assert!(is_allowed(&here, "127.0.0.1:7400", page), "{page}");
+        let other_loopback_origins =
+            ["http://127.0.0.1:7401", "http://localhost:7401", "http://[::1]:7400"];
+        for origin in ["http://127.0.0.1:7400"].into_iter().chain(other_loopback_origins) {
+            assert!(is_allowed(&loopback, "127.0.0.1:7400", origin), "{origin}");
         }
-        assert!(is_allowed(&there, "chat.example.org", "https://chat.example.org"));
+        assert!(is_allowed(&public, "chat.example.org", "https://chat.example.org"));
         let evil =
             ["http://evil.example", "null", "", "http://127.0.0.1:9", "http://127.0.0.1:7400.evil"];
-        for page in evil.into_iter().chain(["http://chat.example.org", "https://evil.example"]) {
-            assert!(!is_allowed(&here, "127.0.0.1:7400", page), "{page}");
-            assert!(!is_allowed(&there, "chat.example.org", page), "{page}");
+        for origin in evil.into_iter().chain(["http://chat.example.org", "https://evil.example"]) {
+            assert!(!is_allowed(&loopback, "127.0.0.1:7400", origin), "{origin}");
+            assert!(!is_allowed(&public, "chat.example.org", origin), "{origin}");
         }
-        assert_eq!(here.origin(&headers(&[]), "127.0.0.1:7400"), Ok(None), "programs have no page");
+        assert_eq!(
+            loopback.check_origin(&headers(&[]), "127.0.0.1:7400"),
+            Ok(None),
+            "a request without an origin passes"
+        );
     }
 
     #[test]
@@ -246,7 +268,7 @@ mod tests {
         assert_eq!(
             client(proxy, &["192.0.2.7, 192.0.2.1"]),
             "192.0.2.1",
-            "the first is supplied by the client"
+            "the client may have forged the first entry"
         );
         assert_eq!(client(proxy, &["192.0.2.7", "192.0.2.1:555, 127.0.0.1"]), "192.0.2.1");
         assert_eq!(client(proxy, &["[2001:db8::1]:555"]), "2001:db8::1");

@@ -1,4 +1,10 @@
-//! Every HTTP route, with what a request must satisfy before it reaches the route's handler.
+//! The table of the web gateway's HTTP routes, and of the checks that a request must pass before it
+//! reaches a route's handler.
+//!
+//! For each request, `routes.rs` calls [`WebGateway::find_route`]. That looks up the path in
+//! [`ROUTES`], and checks what the entry [`Requires`] of the connection and of the headers `Host`
+//! and `Origin`. The request is then either [`Admitted`] or [`Blocked`]. Credentials, such as a
+//! token, are not checked here but by each handler.
 
 use hyper::HeaderMap;
 use hyper::header::HeaderValue;
@@ -6,51 +12,58 @@ use hyper::header::HeaderValue;
 use super::{Caller, Exposure, WebGateway, api, email, files, hooks, sso, upgrade};
 use crate::sso::CALLBACK_PATH;
 
-/// Each comment names the credential that the handler verifies.
+/// Which handler serves a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Route {
-    /// A bearer token.
+    /// The HTTP API. The handler verifies a bearer token.
     Api,
-    /// A ticket in the path.
+    /// Files and images. The handler verifies a signed ticket in the path.
     File,
-    /// A secret in the path.
+    /// Incoming webhooks. The handler verifies a secret in the path.
     Webhook,
-    /// A signed link.
+    /// "Forgot my password", and the links in emails, whose signatures the handler verifies.
     Email,
-    /// The state of a sign-on.
+    /// Single sign-on. The handler verifies the state of the login that is in progress.
     SignOn,
-    /// None. Only a local request gets the details.
+    /// The cluster's health. It needs no credential, but only a local request gets the details.
     Health,
-    /// None. Only a local request gets the details.
+    /// The server's metrics. They need no credential, but only a local request gets them.
     Metrics,
-    /// A login on the connection.
+    /// IRC over a WebSocket. The client logs in on the connection.
     Irc,
-    /// A login on the connection.
+    /// The web app's session. The client logs in on the connection.
     WebSocket,
-    /// An invitation in a header.
+    /// The preview of an invitation. The handler verifies the link's secret in a header.
     Invitation,
-    /// A key in the query, unless the request is local.
+    /// The dashboard's data. The handler verifies a token in the query, unless the request is
+    /// local.
     Dashboard,
+    /// The cluster's own root certificate, and how to install it. It needs no credential.
     RootCertificate,
+    /// Whether this server accepts clients. It needs no credential.
     Ready,
+    /// Whether this server accepts clients and is part of a majority. It needs no credential.
     Majority,
+    /// What the web app must know about the cluster before it connects. It needs no credential.
     Cluster,
+    /// The files of the web app. They need no credential.
     Asset,
 }
 
-/// Each level includes the earlier ones.
+/// What a route requires of a request. Each level includes the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Requires {
     Nothing,
-    /// TLS, unless the request comes from this machine or a trusted proxy.
+    /// The request uses TLS, or comes from this machine or a trusted proxy.
     Tls,
-    /// One of this server's names as its host, which prevents DNS rebinding.
+    /// The `Host` header names this server, which prevents DNS rebinding.
     OwnHost,
-    /// No origin, or one of the cluster's.
+    /// The `Origin` header is absent or belongs to the cluster, which keeps other websites out.
     OwnOrigin,
 }
 
-/// A path that ends with a slash is a prefix. The longest match applies.
+/// Each route with its path pattern. A pattern that ends with a slash is a prefix, and any other
+/// must be the whole path. The longest matching pattern applies. The first entry is the fallback.
 const ROUTES: [(&str, Route, Requires); 19] = [
     ("/", Route::Asset, Requires::OwnHost),
     (api::PREFIX, Route::Api, Requires::OwnHost),
@@ -60,9 +73,9 @@ const ROUTES: [(&str, Route, Requires); 19] = [
     (hooks::PREFIX, Route::Webhook, Requires::Tls),
     (email::PREFIX, Route::Email, Requires::OwnOrigin),
     (sso::PREFIX, Route::SignOn, Requires::OwnOrigin),
-    // A provider's login form may leave its own origin on the redirect.
+    // The identity provider redirects the browser here, so `Origin` may be the provider's.
     (CALLBACK_PATH, Route::SignOn, Requires::OwnHost),
-    // A device needs these before it can trust the server.
+    // A device needs the root certificate before it can use TLS with this server.
     ("/certificate", Route::RootCertificate, Requires::Nothing),
     ("/chatty.crt", Route::RootCertificate, Requires::Nothing),
     ("/health", Route::Health, Requires::OwnHost),
@@ -76,43 +89,53 @@ const ROUTES: [(&str, Route, Requires); 19] = [
     ("/live.json", Route::Dashboard, Requires::OwnOrigin),
 ];
 
-fn find(path: &str) -> (Route, Requires) {
+/// Finds the route of a path, and what it requires.
+fn look_up(path: &str) -> (Route, Requires) {
     let matching = ROUTES.into_iter().filter(|(pattern, ..)| {
         path == *pattern || (pattern.ends_with('/') && path.starts_with(pattern))
     });
-    let (_, route, requires) =
-        matching.max_by_key(|(pattern, ..)| pattern.len()).unwrap_or(ROUTES[0]);
+    let longest = matching.max_by_key(|(pattern, ..)| pattern.len());
+    let (_, route, requires) = longest.unwrap_or(ROUTES[0]);
     (route, requires)
 }
 
-/// A request that satisfies its route. It has the headers that were checked.
+/// The checked headers of a request that meets its route's requirements.
 #[derive(Default)]
 pub(super) struct Admitted {
+    /// The `Host` header, which may include a port. Empty if the route does not check it.
     pub(super) host: String,
+    /// The `Origin` header. `None` if the request has none, or if the route does not check it.
     pub(super) origin: Option<HeaderValue>,
 }
 
+/// Why a request does not meet its route's requirements.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Blocked {
+    /// The route requires TLS, and third parties can read the connection.
     #[error("use https://")]
     Plaintext,
+    /// The host is not this server's, or the origin is not the cluster's. The text says which.
     #[error("{0}")]
     Foreign(String),
 }
 
 impl WebGateway {
+    /// Finds a request's route, and checks whether the request meets its requirements. The route
+    /// is also returned for a blocked request, because the form of the refusal depends on it.
     pub(super) fn find_route(
         &self,
         path: &str,
         headers: &HeaderMap,
         caller: Caller,
     ) -> (Route, Result<Admitted, Blocked>) {
-        // IRC clients can't all be given a path.
+        // Some IRC clients have no setting for the path. So a request that offers one of IRC's
+        // WebSocket subprotocols is for IRC, whatever its path.
         let is_irc = self.0.irc.is_some() && upgrade::irc_subprotocol(headers).is_some();
-        let (route, requires) = find(if is_irc { "/irc" } else { path });
+        let (route, requires) = look_up(if is_irc { "/irc" } else { path });
         (route, self.check_request(requires, headers, caller))
     }
 
+    /// Makes the checks of each level up to `requires`.
     fn check_request(
         &self,
         requires: Requires,
@@ -126,11 +149,12 @@ impl WebGateway {
         let allowed = &self.site().allowed;
         let mut admitted = Admitted::default();
         if requires >= Requires::OwnHost {
-            admitted.host = allowed.host(headers, caller.local).map_err(Blocked::Foreign)?.into();
+            let host = allowed.check_host(headers, caller.local).map_err(Blocked::Foreign)?;
+            admitted.host = host.into();
         }
 
         if requires >= Requires::OwnOrigin {
-            let origin = allowed.origin(headers, &admitted.host).map_err(Blocked::Foreign)?;
+            let origin = allowed.check_origin(headers, &admitted.host).map_err(Blocked::Foreign)?;
             admitted.origin = origin.and_then(|origin| HeaderValue::from_str(origin).ok());
         }
         Ok(admitted)

@@ -1,7 +1,15 @@
-//! Serves the web gateway's HTTP connections, and passes each request to its handler.
+//! Serves the web gateway's HTTP/1.1 connections, and passes each HTTP request to its handler.
 //!
-//! `route_table` finds a request's [`Route`], and decides whether the request is admitted. The
-//! handlers of a few small routes, such as `/cluster.json`, are in this file.
+//! `route_table.rs` finds a request's [`Route`], and decides whether the request is *admitted* or
+//! *blocked*, depending on its use of TLS and its `Host` and `Origin` headers. Most handlers have
+//! their own files. These are here:
+//!
+//! - `/cluster.json` tells the web app where the servers are, and what its login screen offers.
+//! - `/ready` and `/majority` tell browsers and load balancers whether to use this server.
+//! - `/live.json` has the data of the operator's dashboard.
+//!
+//! A *web origin* is the address of a server's web app, such as `https://chat.example.org`.
+//! Released names call it a *page*. The [`Site`] holds the cluster's current origins.
 
 use std::convert::Infallible;
 use std::net::IpAddr;
@@ -33,12 +41,13 @@ use super::{
 };
 use crate::config::{GuestPolicy, Web};
 
-/// The largest head of a request, in bytes.
+/// The maximum size of a request's first line and headers.
 pub(super) const HEAD_BYTES_MAX: usize = 16 << 10;
 /// How long a connection may be idle between requests. This is longer than the two minutes after
 /// which Caddy closes one. Otherwise the proxy might send a request just as this server closes it.
 const IDLE_LIMIT: Duration = Duration::from_secs(130);
-/// Once this many connections are open, only those of a trusted proxy get [`IDLE_LIMIT`].
+/// Once this many connections are open, a new one gets [`IDLE_LIMIT`] only if it comes from a
+/// trusted proxy. The others get the much shorter [`HELLO_LIMIT`].
 const IDLE_CONNECTIONS_MAX: usize = 256;
 
 /// How long `/cluster.json` waits for the chat's name. A busy server must still list the others.
@@ -46,7 +55,8 @@ const CHAT_NAME_WAIT: Duration = Duration::from_millis(200);
 
 /// The contents of `/cluster.json`.
 #[derive(Serialize)]
-struct Cluster<'a> {
+struct ClusterJson<'a> {
+    /// This server's name.
     name: &'a str,
     /// The chat's name, for the login screen.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -56,8 +66,8 @@ struct Cluster<'a> {
     /// The origins that each lead to one of the servers that share a name.
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     direct: &'a [String],
-    /// `no` if newcomers need an invitation, in which case the web app does not offer to pick a
-    /// name.
+    /// Has the value `"no"` if newcomers need an invitation, and is absent otherwise. With `"no"`,
+    /// the web app does not offer to pick a name.
     #[serde(skip_serializing_if = "Option::is_none")]
     guests: Option<&'static str>,
     /// Whether the login screen offers "Forgot my password".
@@ -65,27 +75,33 @@ struct Cluster<'a> {
     email: bool,
 }
 
-impl<'a> Cluster<'a> {
-    /// Builds the description for a web app that was opened at `host`.
-    fn of(name: &'a str, pages: &'a [String], guests: GuestPolicy, host: &str) -> Self {
-        let guests = (guests == GuestPolicy::Refused).then_some("no");
+impl<'a> ClusterJson<'a> {
+    /// Builds the description for a web app that was opened at `host`. The caller fills in `chat`,
+    /// `direct` and `email`.
+    fn new(name: &'a str, origins: &'a [String], guests: GuestPolicy, host: &str) -> Self {
+        // A browser on another machine would look for a loopback origin on its own machine, and
+        // show a permission prompt. So those origins are listed only for a local browser.
         let is_opened_locally = origin::is_loopback_authority(host);
-        let pages = pages.iter().map(String::as_str);
+        let reachable_origins = origins
+            .iter()
+            .map(String::as_str)
+            .filter(|web_origin| is_opened_locally || !is_loopback_origin(web_origin));
+
         Self {
             name,
             chat: None,
-            pages: pages.filter(|page| is_opened_locally || !is_loopback_origin(page)).collect(),
+            pages: reachable_origins.collect(),
             direct: &[],
-            guests,
+            guests: (guests == GuestPolicy::Refused).then_some("no"),
             email: false,
         }
     }
 }
 
-/// Whether only browsers on the servers' machine can reach this origin. Other browsers would look
-/// on their own machine and show a permission prompt.
-fn is_loopback_origin(page: &str) -> bool {
-    page.split_once("://").is_some_and(|(_, authority)| origin::is_loopback_authority(authority))
+/// Whether an origin's host is `localhost` or a loopback address.
+fn is_loopback_origin(web_origin: &str) -> bool {
+    let Some((_, authority)) = web_origin.split_once("://") else { return false };
+    origin::is_loopback_authority(authority)
 }
 
 /// Whether a request comes from this machine, and does not say that it was forwarded.
@@ -95,29 +111,34 @@ fn is_local(headers: &HeaderMap, host: &str, caller: Caller) -> bool {
         && !origin::is_forwarded(headers)
 }
 
-/// Whether the configuration suggests a reverse proxy at this address: it is trusted as one, or the
-/// web app has a public address although it listens only on loopback.
+/// Whether the configuration suggests that a connection from the address `from` is a reverse
+/// proxy's. Either the address is trusted as a proxy, or the web app has a public address although
+/// it listens only on loopback.
 fn may_be_proxy(web: &Web, from: IpAddr) -> bool {
-    let is_public = web.address.as_deref().is_some_and(|page| !is_loopback_origin(page));
-    web.trusted_proxies.contains(&from)
-        || (is_public && web.listen.iter().all(|address| address.ip().is_loopback()))
+    let has_public_address =
+        web.address.as_deref().is_some_and(|address| !is_loopback_origin(address));
+    let is_loopback_only = web.listen.iter().all(|address| address.ip().is_loopback());
+    web.trusted_proxies.contains(&from) || (has_public_address && is_loopback_only)
 }
 
-/// Redirects to HTTPS. The redirect is temporary, because browsers cache permanent ones.
-fn redirect_to_https(origin: Option<&str>, uri: &Uri) -> HttpResponse {
-    let https_origin = origin.filter(|page| page.starts_with("https://"));
-    let location = https_origin.map(|page| HeaderValue::try_from(format!("{page}{}", uri.path())));
+/// Redirects a plain HTTP request to the same path at this server's web origin, or refuses it if
+/// that origin does not use HTTPS. The redirect is temporary, because browsers cache permanent
+/// ones.
+fn redirect_to_https(own_origin: Option<&str>, uri: &Uri) -> HttpResponse {
+    let https_origin = own_origin.filter(|origin| origin.starts_with("https://"));
+    let location =
+        https_origin.map(|origin| HeaderValue::try_from(format!("{origin}{}", uri.path())));
     let Some(Ok(location)) = location else {
         let reason = "this server only serves the web app over TLS; open it with https://";
         return plain_text(StatusCode::FORBIDDEN, reason);
     };
 
-    let mut answer = empty(StatusCode::TEMPORARY_REDIRECT);
-    answer.headers_mut().insert(LOCATION, location);
-    answer
+    let mut response = empty(StatusCode::TEMPORARY_REDIRECT);
+    response.headers_mut().insert(LOCATION, location);
+    response
 }
 
-/// Lets a page at this origin read the response.
+/// Adds the CORS headers that let a web app at `origin` read the response, if there is an origin.
 fn allow_origin(mut response: HttpResponse, origin: Option<HeaderValue>) -> HttpResponse {
     if let Some(origin) = origin {
         response.headers_mut().insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin);
@@ -127,16 +148,25 @@ fn allow_origin(mut response: HttpResponse, origin: Option<HeaderValue>) -> Http
 }
 
 impl WebGateway {
-    /// Serves the HTTP requests of a connection. The first request's head must arrive before `by`.
-    /// `socket` is a second handle to the stream's socket.
-    pub(super) async fn serve_http<S>(&self, stream: S, socket: Socket, caller: Caller, by: Instant)
-    where
+    /// Serves the HTTP/1.1 requests of a connection, until it closes or becomes a WebSocket. The
+    /// first request's headers must arrive before `first_request_by`. `socket` is a second handle
+    /// to the stream's socket, for changing its options afterwards.
+    pub(super) async fn serve_http<S>(
+        &self,
+        stream: S,
+        socket: Socket,
+        caller: Caller,
+        first_request_by: Instant,
+    ) where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let deadline = Deadline::after(by.saturating_duration_since(Instant::now()));
-        let open = HTTP_CONNECTIONS_MAX.saturating_sub(self.0.http_connections.available_permits());
-        let may_idle =
-            self.0.web.trusted_proxies.contains(&caller.from) || open < IDLE_CONNECTIONS_MAX;
+        // The connection is closed at this deadline, which each request postpones.
+        let deadline = Deadline::after(first_request_by.saturating_duration_since(Instant::now()));
+
+        let open_connections =
+            HTTP_CONNECTIONS_MAX.saturating_sub(self.0.http_connections.available_permits());
+        let may_idle = self.0.web.trusted_proxies.contains(&caller.from)
+            || open_connections < IDLE_CONNECTIONS_MAX;
 
         let shared = (self.clone(), deadline.clone());
         let service = service_fn(move |request| {
@@ -152,9 +182,12 @@ impl WebGateway {
             .serve_connection(TokioIo::new(stream), service)
             .with_upgrades();
 
-        deadline.run(connection, self.0.transfers.files().runtime()).await;
+        // If the connection transfers a file, `run` moves it to this runtime.
+        let transfer_runtime = self.0.transfers.files().runtime();
+        deadline.run(connection, transfer_runtime).await;
 
-        // If the connection is still open, it has been upgraded to a WebSocket.
+        // If the connection is still open, it has been upgraded to a WebSocket, which another task
+        // serves. Give the socket the options of a session.
         listen::limit_send_buffer(&socket);
         listen::relax_keepalive(&socket);
     }
@@ -169,32 +202,45 @@ impl WebGateway {
         let (route, admission) = self.find_route(request.uri().path(), request.headers(), caller);
 
         // The API, webhooks and files report a blocked request themselves, because programs expect
-        // a refusal in the format of their route.
-        let mut answer = match (route, admission) {
+        // a refusal in the format of their route. The order of the arms makes one exception: a
+        // request for a file without TLS is redirected like any other.
+        let mut response = match (route, admission) {
             (Route::Api, admission) => {
                 return api::respond(self, request, caller, admission, deadline).await;
             }
             (Route::Webhook, admission) => {
                 self.respond_to_webhook(request, caller, admission).await
             }
-            (_, Err(Blocked::Plaintext)) => self
-                .refuse_proxy(request.headers(), caller.from)
-                .unwrap_or_else(|| redirect_to_https(self.site().origin.as_deref(), request.uri())),
+            (_, Err(Blocked::Plaintext)) => self.refuse_plaintext(&request, caller),
             (Route::File, admission) => {
                 return self.respond_with_file(request, caller, admission, deadline).await;
             }
             (_, Err(Blocked::Foreign(reason))) => plain_text(StatusCode::FORBIDDEN, reason),
-            (_, Ok(admitted)) => self
-                .route(route, &mut request, caller, admitted)
-                .await
-                .unwrap_or_else(|refused| refused),
+            (_, Ok(admitted)) => {
+                let result = self.dispatch(route, &mut request, caller, admitted).await;
+                result.unwrap_or_else(|refusal| refusal)
+            }
         };
-        add_security_headers(&mut answer, self.site().policy.clone());
-        files::streamed(answer)
+
+        add_security_headers(&mut response, self.site().policy.clone());
+        files::streamed(response)
     }
 
-    /// Passes an admitted request to its handler. The error is also a response.
-    async fn route(
+    /// Responds to a request that should have used TLS. This is normally a redirect to HTTPS, but
+    /// an error if the request seems to come through a proxy that is not trusted.
+    fn refuse_plaintext(&self, request: &Request<Incoming>, caller: Caller) -> HttpResponse {
+        match self.refuse_untrusted_proxy(request.headers(), caller.from) {
+            Some(refusal) => refusal,
+            None => redirect_to_https(self.site().origin.as_deref(), request.uri()),
+        }
+    }
+
+    /// Passes an admitted request to its handler.
+    ///
+    /// # Errors
+    /// A response that refuses the request. Unlike an `Ok` response, it gets no CORS headers, so a
+    /// web app at another origin can't read it.
+    async fn dispatch(
         &self,
         route: Route,
         request: &mut Request<Incoming>,
@@ -208,16 +254,17 @@ impl WebGateway {
         let from = origin::client_address(caller.from, headers, &self.0.web.trusted_proxies);
 
         let not_found = || plain_text(StatusCode::NOT_FOUND, "not found");
-        let answer = match route {
+        let response = match route {
             Route::Email => self.respond_to_email(request, from).await?,
             Route::SignOn => sso::respond(&self.0.sso, request, &site.allowed, host, from).await?,
+            // All the remaining routes only read.
             _ if !matches!(*request.method(), Method::GET | Method::HEAD) => {
                 return Err(empty(StatusCode::METHOD_NOT_ALLOWED));
             }
             Route::RootCertificate => {
-                let root = self.0.certificates.private_root().zip(site.origin.as_ref());
-                root.and_then(|(root, origin)| root_page::serve(uri.path(), &root, origin))
-                    .ok_or_else(not_found)?
+                let root = self.0.certificates.private_root().ok_or_else(not_found)?;
+                let own_origin = site.origin.as_deref().ok_or_else(not_found)?;
+                root_page::serve(uri.path(), &root, own_origin).ok_or_else(not_found)?
             }
             Route::Health => {
                 monitoring::health(&self.0.monitor, self.audience(headers, host, caller)).await
@@ -231,44 +278,48 @@ impl WebGateway {
                 return upgrade::upgrade_to_irc(self, irc, request, caller);
             }
             Route::WebSocket => {
-                // The previous request may have reached another server behind the same name.
+                // The web app has checked `/ready` first. But if servers share a name, another
+                // server may have answered that request.
                 if site.shares_name {
                     self.ready().await?;
                 }
-                return upgrade::upgrade(self, request, caller);
+                return upgrade::upgrade_to_session(self, request, caller);
             }
-            Route::Ready => self.ready().await.unwrap_or_else(|refused| refused),
+            Route::Ready => self.ready().await.unwrap_or_else(|refusal| refusal),
             Route::Majority => self.majority().await,
             Route::Cluster => self.cluster_json(&site, host).await,
             Route::Invitation => {
-                // A server that is catching up may not know of a revocation yet.
+                // A server that is catching up may not know yet that the invitation was revoked.
                 self.ready().await?;
                 invitation::preview(&self.0.inbox, headers).await
             }
-            Route::Dashboard => self.live(uri, headers, host, caller).await?,
+            Route::Dashboard => self.live_json(uri, headers, host, caller).await?,
             // `respond` has already handled these.
             Route::Api | Route::File | Route::Webhook => return Err(not_found()),
         };
-        Ok(allow_origin(answer, admitted.origin))
+        Ok(allow_origin(response, admitted.origin))
     }
 
     /// Responds to `GET /cluster.json`, for a web app that was opened at `host`.
     async fn cluster_json(&self, site: &Site, host: &str) -> HttpResponse {
         let guests = self.0.sessions.guest_policy(|rules| rules.web);
-        let cluster = Cluster::of(self.0.name.as_str(), &site.pages, guests, host);
+        let cluster = ClusterJson::new(self.0.name.as_str(), &site.pages, guests, host);
 
-        let stored = self.0.inbox.request(|replica, _| {
-            (replica.chat_name(), replica.settings().stored.get(EMAIL_HOST).is_some())
+        let lookup = self.0.inbox.request(|replica, _| {
+            let chat_name = replica.chat_name();
+            let can_send_email = replica.settings().stored.get(EMAIL_HOST).is_some();
+            (chat_name, can_send_email)
         });
-        let stored = tokio::time::timeout(CHAT_NAME_WAIT, stored).await;
-        let (chat, email) = stored.ok().flatten().unwrap_or_default();
+        // If the server is too busy to answer, or is stopping, both values are left out.
+        let looked_up = tokio::time::timeout(CHAT_NAME_WAIT, lookup).await;
+        let (chat, email) = looked_up.ok().flatten().unwrap_or_default();
 
-        let cluster = Cluster { chat, email, direct: &site.direct_pages, ..cluster };
+        let cluster = ClusterJson { chat, email, direct: &site.direct_origins, ..cluster };
         json(serde_json::to_vec(&cluster).unwrap_or_default())
     }
 
-    /// Treats a local request as the operator's, unless it may have come through a proxy. A proxy
-    /// can make any request look local.
+    /// Decides how much `/health` and `/metrics` reveal. A local request is the operator's, unless
+    /// it may have come through a proxy, because a proxy can make any request look local.
     fn audience(&self, headers: &HeaderMap, host: &str, caller: Caller) -> Audience {
         if is_local(headers, host, caller) && !may_be_proxy(&self.0.web, caller.from) {
             Audience::Operator
@@ -281,19 +332,19 @@ impl WebGateway {
     /// share its host name, this also suspends its listeners, so that browsers try those servers.
     ///
     /// # Errors
-    /// A response with the reason why it does not.
+    /// A 503 response that says why this server accepts no clients.
     pub(super) async fn ready(&self) -> Result<HttpResponse, HttpResponse> {
-        let Err(error) = self.accepts_clients().await else {
+        let Err(reason) = self.accepts_clients().await else {
             return Ok(plain_text(StatusCode::OK, self.0.name.as_str()));
         };
 
-        let mut refused = plain_text(StatusCode::SERVICE_UNAVAILABLE, error);
+        let mut refusal = plain_text(StatusCode::SERVICE_UNAVAILABLE, reason);
         if self.site().shares_name {
             self.0.suspend.notify_waiters();
             // A retry on the same connection would only ever reach this server.
-            set_header(&mut refused, CONNECTION, "close");
+            set_header(&mut refusal, CONNECTION, "close");
         }
-        Err(refused)
+        Err(refusal)
     }
 
     /// Responds with this server's name if it accepts clients and is part of a working majority.
@@ -305,14 +356,15 @@ impl WebGateway {
         }
         match self.0.inbox.request(|replica, _| replica.is_cut_off()).await {
             Some(false) => plain_text(StatusCode::OK, self.0.name.as_str()),
+            // `None` means that the server is stopping.
             Some(true) | None => plain_text(StatusCode::SERVICE_UNAVAILABLE, "no majority"),
         }
     }
 
-    /// Whether this server takes clients.
+    /// Checks that this server accepts new clients.
     ///
     /// # Errors
-    /// The reason why it does not: its state, or `full`.
+    /// The reason why it does not: the name of its state, or `full` if it has too many sessions.
     pub(crate) async fn accepts_clients(&self) -> Result<(), String> {
         let state = self.0.inbox.request(|replica, _| replica.state()).await;
         let state = state.unwrap_or(ServerState::Stopping);
@@ -324,8 +376,9 @@ impl WebGateway {
         }
     }
 
-    /// Serves the status of all servers, to local requests and to holders of a token.
-    async fn live(
+    /// Responds to `GET /live.json` with the status of all servers, for the dashboard. The request
+    /// must be local, or have a token from `chatty-server live` in its query.
+    async fn live_json(
         &self,
         uri: &Uri,
         headers: &HeaderMap,
@@ -336,8 +389,8 @@ impl WebGateway {
         let is_allowed = is_local(headers, host, caller)
             || token.is_some_and(|token| self.0.tokens.verify(token, SystemTime::now()));
         if !is_allowed {
-            let reason = "links to this page expire after an hour; run `chatty-server live` on the server to get \
-             a new one";
+            let reason = "links to this page expire after an hour; run `chatty-server live` on the \
+                          server to get a new one";
             return Err(plain_text(StatusCode::FORBIDDEN, reason));
         }
 
@@ -353,8 +406,9 @@ mod tests {
 
     #[test]
     fn cluster_json_says_when_invitations_are_required() {
-        let json_for =
-            |guests| serde_json::to_string(&Cluster::of("s1", &[], guests, "localhost")).unwrap();
+        let json_for = |guests| {
+            serde_json::to_string(&ClusterJson::new("s1", &[], guests, "localhost")).unwrap()
+        };
         let open = r#"{"name":"s1","pages":[]}"#;
         let closed = r#"{"name":"s1","pages":[],"guests":"no"}"#;
         assert_eq!([GuestPolicy::Allowed, GuestPolicy::Refused].map(json_for), [open, closed]);
@@ -362,12 +416,12 @@ mod tests {
 
     #[test]
     fn loopback_origins_are_listed_only_for_local_requests() {
-        let out = "https://chat.example.org";
-        let here = "http://127.0.0.1:7401";
-        let pages = [out.to_owned(), here.to_owned()];
-        let cluster_for = |host| Cluster::of("s1", &pages, GuestPolicy::Allowed, host).pages;
-        assert_eq!(cluster_for("chat.example.org"), [out]);
-        assert_eq!(cluster_for("LOCALHOST:7400"), [out, here]);
+        let public = "https://chat.example.org";
+        let loopback = "http://127.0.0.1:7401";
+        let pages = [public.to_owned(), loopback.to_owned()];
+        let pages_for = |host| ClusterJson::new("s1", &pages, GuestPolicy::Allowed, host).pages;
+        assert_eq!(pages_for("chat.example.org"), [public]);
+        assert_eq!(pages_for("LOCALHOST:7400"), [public, loopback]);
     }
 
     #[test]
@@ -384,9 +438,9 @@ mod tests {
 
     #[test]
     fn plain_http_gets_a_temporary_redirect() {
-        let answer =
+        let response =
             redirect_to_https(Some("https://chat.example.org:7400"), &Uri::from_static("/"));
-        assert_eq!(answer.status(), 307);
-        assert_eq!(answer.headers()[LOCATION], "https://chat.example.org:7400/");
+        assert_eq!(response.status(), 307);
+        assert_eq!(response.headers()[LOCATION], "https://chat.example.org:7400/");
     }
 }

@@ -1,8 +1,20 @@
 //! Works out the addresses at which this server and its cluster can be reached.
 //!
-//! The result is a [`Site`]. It follows from the configuration and the current list of servers, and
-//! [`SiteUpdater`] keeps it current. In this file, an origin (or page) is a web origin such as
-//! `https://chat.example.org`. The public name is a host name that all servers share.
+//! The result is a [`Site`], which here means the web site and not a location of servers. It
+//! follows from the configuration, the current list of servers, and what the other servers have
+//! announced. [`SiteUpdater`] keeps it current for the web gateway, and passes the addresses on to
+//! the replica.
+//!
+//! An *origin* in this file is a web origin, and has nothing to do with logs. A server can have
+//! three. For example, a server at `s1.example.org` may have:
+//!
+//! - its *own origin*, `https://chat.example.org`, which users open. Its host here is the cluster's
+//!   *public name*, which all servers share.
+//! - a *direct origin*, `https://s1.example.org`, which leads to this server alone.
+//! - a *previous origin*, `https://old.example.org`, if the public name has been changed.
+//!
+//! The *serving* servers are the members that this server's clients should use. Those that are
+//! joining or leaving are not among them.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -30,36 +42,40 @@ use crate::identity::owner_link;
 use crate::local_state::{PLACEMENT_FILE, Placement};
 use crate::system::hosts::is_public_host;
 
-/// The file of the [`KnownOrigins`].
-const FILE: &str = "web-origins.json";
-/// The file in which `chatty` finds the cluster, when it runs on this machine.
+/// The file in the data folder that stores the [`KnownOrigins`].
+const KNOWN_ORIGINS_FILE: &str = "web-origins.json";
+/// The file in the data folder from which the `chatty` program on this machine reads the cluster's
+/// URL.
 const URL_FILE: &str = "cluster-url.json";
-/// How often removed servers are checked for expiry.
-const EXPIRY_INTERVAL: Duration = Duration::from_hours(1);
+/// The longest time between two updates. Each update forgets the servers that were removed long
+/// ago.
+const UPDATE_INTERVAL_MAX: Duration = Duration::from_hours(1);
 const DAY_MS: u64 = 86_400_000;
+/// The port that an HTTPS origin leaves out.
+const HTTPS_PORT: u16 = 443;
 
-/// Follows the [`Site`].
+/// A receiver that always has the current [`Site`].
 pub(super) type SiteWatch = watch::Receiver<Arc<Site>>;
 
 /// The addresses of this server and its cluster at one moment.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Site {
-    /// This server's web origin, if it serves the web app.
+    /// This server's own origin, or `None` if it does not serve the web app.
     pub(super) origin: Option<String>,
     /// The host at which other servers reach this one.
     pub(super) host: String,
-    /// The web origins of the serving servers, without duplicates and with this server's first.
+    /// The own origins of the serving servers, without duplicates and with this server's first.
     pub(super) pages: Vec<String>,
-    /// The origin that leads to this server alone, if `origin` has another host. A browser can't
-    /// be made to leave an unresponsive address of a shared name, so the web app fails over to the
-    /// direct origins instead.
+    /// This server's direct origin, if it differs from `origin`. A browser can't be made to leave
+    /// an unresponsive address of a shared name, so the web app fails over to direct origins
+    /// instead.
     pub(super) direct: Option<String>,
     /// The direct origins of all serving servers.
-    pub(super) direct_pages: Vec<String>,
+    pub(super) direct_origins: Vec<String>,
     /// The origin of the previous public name, where browsers still have their logins.
     pub(super) previous: Option<String>,
-    /// Whether other servers share this one's host name. It is assumed if fewer origins are known
-    /// than servers.
+    /// Whether other servers may share this server's host name. That is assumed whenever there are
+    /// fewer distinct origins than servers.
     pub(super) shares_name: bool,
     /// The values of `Host` and `Origin` that requests may have.
     pub(super) allowed: Origins,
@@ -67,12 +83,17 @@ pub(super) struct Site {
     pub(super) policy: HeaderValue,
     /// The cluster's URL for native clients.
     pub(super) cluster_url: Option<String>,
-    /// The origins of the serving servers in the cluster's order, and always that of this one.
+    /// Each serving server with its origin, in the cluster's order. This server is always included.
+    /// The origin is `None` if the server does not serve the web app, or if that is unknown.
     web_addresses: Vec<(ServerName, Option<String>)>,
+    /// The addresses at which native clients reach this server over TCP, except those that they try
+    /// anyway.
     tcp_addresses: Vec<String>,
 }
 
 impl Site {
+    /// Computes the addresses. `authority` is the fingerprint of the cluster's certificate
+    /// authority, without which there is no URL for native clients.
     fn new(
         config: &Config,
         cluster: &ClusterState,
@@ -81,35 +102,33 @@ impl Site {
     ) -> Self {
         let origin = own_origin(config, cluster);
         let web_addresses = web_addresses(config, cluster, known, origin.as_deref());
+        let pages = distinct_origins(origin.as_ref(), &web_addresses);
 
-        let mut pages: Vec<String> = Vec::new();
-        let server_origins = web_addresses.iter().filter_map(|(_, address)| address.as_ref());
-        for page in origin.iter().chain(server_origins) {
-            if !pages.contains(page) {
-                pages.push(page.clone());
-            }
-        }
-
-        let members =
+        let serving_members =
             cluster.members.serving().filter_map(|server| roster(cluster)?.named(&server.name));
-        let direct_pages: Vec<_> =
-            members.filter_map(|member| known.direct_of(member.disk)).collect();
+        let direct_origins: Vec<_> =
+            serving_members.filter_map(|member| known.direct_of(member.disk)).collect();
 
-        let address = own_address(config, cluster);
+        // Find the other origins that lead to this server.
         let public = public_name(cluster).map(|name| https_origin(&config.web, name));
         let previous =
             cluster.settings.get(PREVIOUS_NAME).map(|name| https_origin(&config.web, name));
         let previous = previous.filter(|previous| Some(previous) != origin.as_ref());
-        // With automatic HTTPS, `address` may still have a public name that was dropped.
-        let configured =
-            config.web.address.clone().filter(|_| public.is_none() || config.web.https.is_none());
+        // With automatic HTTPS, the public name replaces the address in `[web]`, which may still be
+        // that of a public name that was dropped.
+        let is_address_replaced = public.is_some() && config.web.https.is_some();
+        let configured = if is_address_replaced { None } else { config.web.address.clone() };
         let direct = direct_origin(config, cluster);
 
-        let own_origins = [&origin, &direct, &configured, &public, &previous].into_iter().flatten();
-        let hosts = own_origins.map(|origin| origin_host(origin)).chain([host_of(address)]);
-        let origins =
+        // A request's `Host` must lead to this server, but its `Origin` may be any server's.
+        let address = own_address(config, cluster);
+        let origins_here =
+            [&origin, &direct, &configured, &public, &previous].into_iter().flatten();
+        let allowed_hosts =
+            origins_here.map(|origin| origin_host(origin)).chain([host_of(address)]);
+        let allowed_origins =
             pages.iter().chain(&public).chain(&previous).map(String::as_str).chain(known.all());
-        let allowed = Origins::new(config.name.clone(), hosts, origins);
+        let allowed = Origins::new(config.name.clone(), allowed_hosts, allowed_origins);
 
         let cluster_url = authority.map(|authority| match &cluster.roster {
             Some(signed) => owner_link::cluster_url(&signed.view, &config.name, authority),
@@ -120,10 +139,10 @@ impl Site {
             host: host_of(address).to_ascii_lowercase(),
             shares_name: pages.len() < web_addresses.len(),
             allowed,
-            policy: policy(&[&pages[..], &direct_pages].concat()),
+            policy: policy(&[&pages[..], &direct_origins].concat()),
             direct,
             previous,
-            direct_pages,
+            direct_origins,
             cluster_url,
             tcp_addresses: config.web.tcp_addresses(config.listen, address),
             origin,
@@ -133,7 +152,7 @@ impl Site {
     }
 
     /// Gives the replica the addresses that it puts into links and sends to clients.
-    fn inform(&self, inbox: &InboxSender) {
+    fn send_to_replica(&self, inbox: &InboxSender) {
         for input in [
             Input::TcpAddresses(self.tcp_addresses.clone()),
             Input::WebAddresses(self.web_addresses.clone()),
@@ -142,6 +161,21 @@ impl Site {
             inbox.send(InboxEvent::Input(input));
         }
     }
+}
+
+/// Lists the origins for [`Site::pages`]. `own` is this server's origin.
+fn distinct_origins(
+    own: Option<&String>,
+    web_addresses: &[(ServerName, Option<String>)],
+) -> Vec<String> {
+    let mut distinct: Vec<String> = Vec::new();
+    let server_origins = web_addresses.iter().filter_map(|(_, origin)| origin.as_ref());
+    for origin in own.into_iter().chain(server_origins) {
+        if !distinct.contains(origin) {
+            distinct.push(origin.clone());
+        }
+    }
+    distinct
 }
 
 /// Lists the origins for [`Site::web_addresses`]. `own` is this server's origin.
@@ -168,6 +202,7 @@ fn web_addresses(
 }
 
 /// Another server's origin. What that server has announced takes priority over the configuration.
+/// If neither says, a server on loopback is assumed to serve the web app at its own address.
 fn peer_origin(
     config: &Config,
     cluster: &ClusterState,
@@ -175,12 +210,14 @@ fn peer_origin(
     server: &ServerAddr,
 ) -> Option<String> {
     let member = roster(cluster).and_then(|roster| roster.named(&server.name));
-    if let Some(announced) = member.and_then(|member| known.of(member.disk)) {
+    if let Some(announced) = member.and_then(|member| known.origin_of(member.disk)) {
+        // This is `None` if the server has announced that it does not serve the web app.
         return announced;
     }
     configured_origin(config, &server.name).or_else(|| loopback_origin(&server.addr))
 }
 
+/// The cluster's roster, or `None` if its servers are a fixed list in the configuration.
 fn roster(cluster: &ClusterState) -> Option<&Roster> {
     cluster.roster.as_ref().map(|signed| &*signed.view.roster)
 }
@@ -189,82 +226,108 @@ fn public_name(cluster: &ClusterState) -> Option<&str> {
     roster(cluster)?.public_name.as_deref()
 }
 
+/// The `host:port` at which other servers reach this one.
 fn own_address<'a>(config: &'a Config, cluster: &'a ClusterState) -> &'a str {
     let own = cluster.members.all.iter().find(|server| server.name == config.name);
     own.map_or(config.address(), |server| &server.addr)
 }
 
+/// The origin that this server's configuration gives for `server`, which may be this server.
 fn configured_origin(config: &Config, server: &ServerName) -> Option<String> {
     let (_, origin) = config.web_addresses().find(|(name, _)| name == server)?;
     origin
 }
 
-/// The origin at which this server is opened. Where the operator provides the certificate or a
-/// proxy, a configured address always wins, because only they know which names it covers.
+/// The origin at which users open this server, or `None` if it does not serve the web app.
 pub(crate) fn own_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
-    let web = &config.web;
-    let public = public_name(cluster);
-    if web.https.is_none() {
-        let has_tls = (web.certificate.is_some() || !web.trusted_proxies.is_empty())
-            && !web.listen.is_empty();
-        if has_tls
-            && web.address.is_none()
-            && let Some(name) = public
-        {
-            return Some(https_origin(web, name));
-        }
-        return configured_origin(config, &config.name);
+    let has_automatic_https = config.web.https.is_some();
+    if has_automatic_https {
+        Some(origin_with_automatic_https(config, cluster))
+    } else {
+        origin_without_automatic_https(config, cluster)
     }
-
-    // A configured address is ignored if it just repeats the host of the server's first address.
-    // That way, the origin follows when `set-address` moves the server.
-    let member = roster(cluster).and_then(|roster| roster.named(&config.name));
-    let first_host = member.map(|member| host_of(&member.first_address).to_ascii_lowercase());
-    let configured = web.address.as_deref().map(origin_host);
-    let configured = configured.filter(|host| Some(*host) != first_host.as_deref());
-
-    let host = public.or(configured).unwrap_or_else(|| host_of(own_address(config, cluster)));
-    Some(https_origin(web, host))
 }
 
-/// See [`Site::direct`]. There is none if browsers would not trust it.
+/// The own origin of a server that gets its certificate by itself. The host is the public name, or
+/// else that of the address in `[web]`, or else the host at which other servers reach this one.
+fn origin_with_automatic_https(config: &Config, cluster: &ClusterState) -> String {
+    // The address in `[web]` is ignored if it just repeats the host with which the server joined.
+    // That way, the origin follows when `chatty-server set-address` moves the server.
+    let member = roster(cluster).and_then(|roster| roster.named(&config.name));
+    let first_host = member.map(|member| host_of(&member.first_address).to_ascii_lowercase());
+    let configured_host = config.web.address.as_deref().map(origin_host);
+    let configured_host = configured_host.filter(|host| Some(*host) != first_host.as_deref());
+
+    let host = public_name(cluster)
+        .or(configured_host)
+        .unwrap_or_else(|| host_of(own_address(config, cluster)));
+    https_origin(&config.web, host)
+}
+
+/// The own origin of any other server. If the operator provides a certificate or a proxy, the
+/// address in `[web]` wins over the public name, because only they know which names are covered.
+fn origin_without_automatic_https(config: &Config, cluster: &ClusterState) -> Option<String> {
+    let web = &config.web;
+    let operator_provides_tls = web.certificate.is_some() || !web.trusted_proxies.is_empty();
+    if operator_provides_tls
+        && !web.listen.is_empty()
+        && web.address.is_none()
+        && let Some(name) = public_name(cluster)
+    {
+        return Some(https_origin(web, name));
+    }
+    configured_origin(config, &config.name)
+}
+
+/// The origin that leads to this server alone. Returns `None` if that is the same as the server's
+/// own origin, or if browsers would find no certificate for it that they trust.
 fn direct_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
     let web = &config.web;
-    let host = host_of(own_address(config, cluster));
+
+    // The operator may have said which origin the proxy forwards to this server alone.
     if let Some(direct) = &web.trusted_proxies.direct_address {
         let is_own_origin = own_origin(config, cluster).as_ref() == Some(direct);
         return if is_own_origin { None } else { Some(direct.clone()) };
     }
 
-    let can_be_certified = match &web.https {
-        Some(Https::Acme(_)) => public_name(cluster).is_some() && is_public_host(host),
-        Some(Https::Private) => public_name(cluster).is_some(),
+    let host = host_of(own_address(config, cluster));
+    let has_public_name = public_name(cluster).is_some();
+    let has_certificate_for_host = match &web.https {
+        // An ACME authority certifies only hosts that exist on the internet.
+        Some(Https::Acme(_)) => has_public_name && is_public_host(host),
+        Some(Https::Private) => has_public_name,
+        // The operator's certificate or proxy is expected to cover the server's DNS name, but not
+        // an IP address.
         None => {
-            let has_proxy = !web.trusted_proxies.is_empty()
-                && web.address.is_none()
-                && public_name(cluster).is_some();
+            let proxy_serves_public_name =
+                !web.trusted_proxies.is_empty() && web.address.is_none() && has_public_name;
             let is_ip_address = host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
-            (web.certificate.is_some() || has_proxy) && !is_ip_address
+            (web.certificate.is_some() || proxy_serves_public_name) && !is_ip_address
         }
     };
 
-    let origin = own_origin(config, cluster)?;
+    let own = own_origin(config, cluster)?;
     let direct = https_origin(web, host);
-    if can_be_certified && direct != origin { Some(direct) } else { None }
+    if has_certificate_for_host && direct != own { Some(direct) } else { None }
 }
 
-/// The HTTPS origin with this host and the web app's public port.
+/// The HTTPS origin with this host, and with the port at which browsers reach the web app.
 fn https_origin(web: &Web, host: &str) -> String {
     let proxy_provides_tls =
         web.https.is_none() && web.certificate.is_none() && !web.trusted_proxies.is_empty();
-    let port = match &web.address {
+    // `None` stands for the default port.
+    let port: Option<u16> = match &web.address {
+        // If the address has no port, the text after its last colon is not a number.
         Some(address) => address.rsplit_once(':').and_then(|(_, port)| port.parse().ok()),
-        // A proxy has the usual port.
         None if proxy_provides_tls => None,
         None => web.listen.first().map(SocketAddr::port),
     };
-    let port = port.filter(|port| *port != 443).map(|port| format!(":{port}"));
-    format!("https://{}{}", host.to_ascii_lowercase(), port.unwrap_or_default())
+
+    let host = host.to_ascii_lowercase();
+    match port {
+        None | Some(HTTPS_PORT) => format!("https://{host}"),
+        Some(port) => format!("https://{host}:{port}"),
+    }
 }
 
 /// The host of an origin. An IPv6 address keeps its brackets.
@@ -272,20 +335,25 @@ pub(super) fn origin_host(origin: &str) -> &str {
     host_of(origin.split_once("://").map_or(origin, |(_, authority)| authority))
 }
 
-/// Keeps the [`Site`] current.
+/// The task that keeps the [`Site`] current. It also exchanges origins with the other servers, and
+/// writes the files from which programs on this machine learn the server's addresses.
 pub(super) struct SiteUpdater {
     config: Config,
+    /// The ID of this server's disk, which identifies the server in the roster.
     disk: ServerId,
+    /// The fingerprint of the cluster's certificate authority.
     authority: Option<Fingerprint>,
     cluster: ClusterWatch,
+    /// The origins of all servers, as far as this server has learned them.
     known: KnownOrigins,
-    file: StateFile,
+    /// The file that stores `known`.
+    known_file: StateFile,
     inbox: InboxSender,
     site: watch::Sender<Arc<Site>>,
 }
 
 impl SiteUpdater {
-    /// Computes the first site, and informs the replica of it.
+    /// Computes the first site, and sends its addresses to the replica.
     pub(super) fn new(
         config: Config,
         disk: ServerId,
@@ -293,61 +361,81 @@ impl SiteUpdater {
         cluster: ClusterWatch,
         inbox: InboxSender,
     ) -> Self {
-        let (file, known) = StateFile::open(&config.data, FILE);
+        let (known_file, known) = StateFile::open(&config.data, KNOWN_ORIGINS_FILE);
         let known = known.unwrap_or_default();
         let site = Site::new(&config, &cluster.borrow(), &known, authority);
-        site.inform(&inbox);
+        site.send_to_replica(&inbox);
         let site = watch::Sender::new(Arc::new(site));
-        Self { config, disk, authority, cluster, known, file, inbox, site }
+        Self { config, disk, authority, cluster, known, known_file, inbox, site }
     }
 
     pub(super) fn watch(&self) -> SiteWatch {
         self.site.subscribe()
     }
 
-    /// Runs until the server stops.
+    /// Updates the site whenever the cluster or a peer's announcement changes, until the server
+    /// stops.
     pub(super) async fn run(mut self, announcements: Announcements) {
-        let mut peers = announcements.watch();
+        let mut peer_announcements = announcements.watch();
         let (mut url_file, _) = StateFile::open::<String>(&self.config.data, URL_FILE);
         let (mut placement_file, _) =
             StateFile::open::<Placement>(&self.config.data, PLACEMENT_FILE);
+
         loop {
             let cluster = self.cluster.borrow_and_update().clone();
             // Without a roster, the configuration has a fixed list of servers, and the first site
             // stays correct.
             if let Some(roster) = roster(&cluster) {
-                for peer in announcements.read(Topic::WebOrigins) {
-                    self.known.merge(peer);
-                }
+                self.exchange_origins(&announcements, &cluster, roster);
+                self.update_site(&cluster);
 
-                self.known.set(self.disk, own_origin(&self.config, &cluster));
-                self.known.set_direct(self.disk, direct_origin(&self.config, &cluster));
-                let today = unix_ms(SystemTime::now()) / DAY_MS;
-                self.known.expire(today, |disk| roster.member(disk).is_some());
-                announcements.publish(Topic::WebOrigins, &self.known);
-
-                let site = Site::new(&self.config, &cluster, &self.known, self.authority);
-                if **self.site.borrow() != site {
-                    site.inform(&self.inbox);
-                    self.site.send_replace(Arc::new(site));
-                }
-
+                // Save the addresses for programs on this machine. The placement holds this
+                // server's addresses and location, and outlasts the roster that they came from.
                 let url = self.site.borrow().cluster_url.clone();
-                if let Some((signed, authority)) = cluster.roster.as_ref().zip(self.authority)
-                    && let Some(own) =
+                if let Some(signed) = &cluster.roster
+                    && let Some(authority) = self.authority
+                    && let Some(placement) =
                         Placement::of(&self.config, &signed.view, self.disk, authority)
                 {
-                    placement_file.save(&own).await;
+                    placement_file.save(&placement).await;
                 }
                 url_file.save(&url).await;
-                self.file.save(&self.known).await;
+                self.known_file.save(&self.known).await;
             }
 
             tokio::select! {
                 changed = self.cluster.changed() => if changed.is_err() { return },
-                () = peers.changed() => {}
-                () = tokio::time::sleep(EXPIRY_INTERVAL) => {}
+                () = peer_announcements.changed() => {}
+                () = tokio::time::sleep(UPDATE_INTERVAL_MAX) => {}
             }
+        }
+    }
+
+    /// Updates the known origins with what the peers have announced and with this server's own, and
+    /// announces the result.
+    fn exchange_origins(
+        &mut self,
+        announcements: &Announcements,
+        cluster: &ClusterState,
+        roster: &Roster,
+    ) {
+        for peer in announcements.read(Topic::WebOrigins) {
+            self.known.merge(peer);
+        }
+        self.known.set_origin(self.disk, own_origin(&self.config, cluster));
+        self.known.set_direct(self.disk, direct_origin(&self.config, cluster));
+
+        let today = unix_ms(SystemTime::now()) / DAY_MS;
+        self.known.expire(today, |disk| roster.member(disk).is_some());
+        announcements.publish(Topic::WebOrigins, &self.known);
+    }
+
+    /// Computes the site again. If it has changed, the replica and all watchers get the new one.
+    fn update_site(&self, cluster: &ClusterState) {
+        let site = Site::new(&self.config, cluster, &self.known, self.authority);
+        if **self.site.borrow() != site {
+            site.send_to_replica(&self.inbox);
+            self.site.send_replace(Arc::new(site));
         }
     }
 }
@@ -382,14 +470,15 @@ pub(super) mod tests {
         ClusterState { roster, ..ClusterState::among(members) }
     }
 
-    /// The site of [`config`] with its fixed list.
+    /// The site of the server that [`config`] describes, in a cluster without a roster.
     pub(in crate::gateway::web) fn fixed_site(addr: &str, web: &str) -> Site {
         let config = config(addr, web);
         let members = Members::fixed(config.name.clone(), config.servers.clone());
         Site::new(&config, &state(members, None), &KnownOrigins::default(), None)
     }
 
-    /// Server `sN` is at 10.0.0.N.
+    /// A cluster with these members and this public name. Member `N` is called `sN`, and is at
+    /// 10.0.0.N.
     fn view(members: &[(u8, Stage)], public: Option<&str>) -> ClusterView {
         let member = |&(n, stage): &(u8, Stage)| Member {
             name: ServerName::new(format!("s{n}")).unwrap(),
@@ -406,7 +495,7 @@ pub(super) mod tests {
         let web = "listen = '0.0.0.0:8443'\nhttps = 'private'\naddress = 'https://10.0.0.1:8443'";
         let config = config("10.0.0.1:7400", web);
         let mut known = KnownOrigins::default();
-        (2..=5).for_each(|n: u8| known.set(ServerId::new(n.into()), Some(origin(n))));
+        (2..=5).for_each(|n: u8| known.set_origin(ServerId::new(n.into()), Some(origin(n))));
         let members = Members::of(config.name.clone(), &view);
         let signed = SignedRoster::new(&RosterKey::derive(b""), ServerId::new(1), view, true);
         Site::new(&config, &state(members, Some(signed)), &known, "0".repeat(64).parse().ok())
@@ -422,8 +511,9 @@ pub(super) mod tests {
         assert!(site.cluster_url.unwrap().starts_with("chatty://10.0.0.1:7400,10.0.0.3:7400/#"));
         let is_allowed = |origin: &'static str| {
             let headers = HeaderMap::from_iter([(ORIGIN, HeaderValue::from_static(origin))]);
-            site.allowed.origin(&headers, "10.0.0.1:8443").is_ok()
+            site.allowed.check_origin(&headers, "10.0.0.1:8443").is_ok()
         };
+        // Server 5 is known but no longer a member, and server 6 is unknown.
         assert_eq!(["https://10.0.0.5", "https://10.0.0.6"].map(is_allowed), [true, false]);
     }
 
@@ -473,6 +563,6 @@ pub(super) mod tests {
         let host = (hyper::header::HOST, HeaderValue::from_static("s1.chat.example.org"));
         let headers = HeaderMap::from_iter([host]);
         let local = "10.0.0.1:7400".parse().unwrap();
-        assert!(site.allowed.host(&headers, local).is_ok());
+        assert!(site.allowed.check_host(&headers, local).is_ok());
     }
 }
