@@ -1,5 +1,9 @@
-//! Native clients over TCP and TLS, for networks that block UDP. The frames are the same as on a
-//! QUIC stream. These clients accept only the cluster's own certificate.
+//! Serves the session of a native client, such as the `chatty` program, over TCP and TLS. Clients
+//! fall back to this on networks that block UDP, and so QUIC.
+//!
+//! `web.rs` completes the TLS handshake before it calls [`serve`] or [`refuse`]. The stream then
+//! carries the same frames as a QUIC stream. Unlike QUIC, TCP has no way to say why a connection
+//! closes, so the reason is sent as a last item.
 
 use std::io;
 use std::pin::{Pin, pin};
@@ -20,33 +24,37 @@ pub(super) async fn serve<S>(stream: S, sessions: &Sessions, options: SessionOpt
 where
     S: AsyncRead + AsyncWrite + Unpin + Send,
 {
+    // There is no session if the server is stopping.
     let Some(session): Option<Session> = sessions.open(options).await else { return };
-    let (mut from, mut to) = tokio::io::split(stream);
+    let (mut read_half, mut write_half) = tokio::io::split(stream);
     let idle = IdleTimer::new();
+
+    // The end of this block drops `writing`, which borrows `write_half`.
     {
-        let mut writing = pin!(write(&session, &mut to, &idle));
-        let reader = ActivityReader { from: &mut from, idle: &idle };
-        let ended = tokio::select! { biased;
+        let mut writing = pin!(write_output(&session, &mut write_half, &idle));
+        let reader = ActivityReader { inner: &mut read_half, idle: &idle };
+        let end_to_report = tokio::select! { biased;
             ended = session.read(reader, options) => Some(ended),
             _ = &mut writing => None,
             () = session.wait_closed() => None,
-            // Send no reason. A client that was only suspended would treat it as a refusal and stay
-            // away.
+            // Send no reason for a timeout. A client whose process was only paused would read it
+            // later, treat it as a refusal, and stay away.
             () = idle.expired() => None,
         };
 
-        // The reason goes after the queued items, since this transport has no close message.
-        if let Some(ended) = ended {
+        // Queue the reason after the other items, and go on writing until all are sent.
+        if let Some(ended) = end_to_report {
             session.finish(ended.as_item());
             // The client may be gone.
             let _ = tokio::time::timeout(CLOSE_LIMIT, writing).await;
         }
     }
-    hang_up(&mut from.unsplit(to)).await;
+
+    hang_up(&mut read_half.unsplit(write_half)).await;
     session.end().await;
 }
 
-/// Tells a native client why it is refused.
+/// Tells a native client why it gets no session, and closes the connection.
 pub(super) async fn refuse<S>(mut stream: S, ended: &SessionEnd)
 where
     S: AsyncRead + AsyncWrite + Unpin,
@@ -58,9 +66,9 @@ where
     hang_up(&mut stream).await;
 }
 
-/// A reader that counts all input as a sign of life.
+/// Wraps a reader, and runs the connection's idle timer while the reader waits for input.
 struct ActivityReader<'a, R> {
-    from: &'a mut R,
+    inner: &'a mut R,
     idle: &'a IdleTimer,
 }
 
@@ -68,29 +76,32 @@ impl<R: AsyncRead + Unpin> AsyncRead for ActivityReader<'_, R> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
-        to: &mut ReadBuf<'_>,
+        buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let read = Pin::new(&mut *self.from).poll_read(context, to);
-        if read.is_ready() {
+        let poll = Pin::new(&mut *self.inner).poll_read(context, buffer);
+        if poll.is_ready() {
             self.idle.on_received();
         } else {
             self.idle.on_waiting(Instant::now());
         }
-        read
+        poll
     }
 }
 
-/// Writes queued output until the session is to be closed, one TLS record per chunk.
-async fn write(
+/// Writes the session's queued output until that ends. The output is split into small chunks, each
+/// in its own TLS record, because a client can read nothing of a record until all of it has
+/// arrived.
+async fn write_output(
     session: &Session,
-    to: &mut (impl AsyncWrite + Unpin),
+    writer: &mut (impl AsyncWrite + Unpin),
     idle: &IdleTimer,
 ) -> io::Result<()> {
-    let mut pieces = Chunker::of(session);
-    while let Some(Chunk { bytes, cost }) = pieces.next().await {
-        to.write_all(&bytes).await?;
-        to.flush().await?;
+    let mut chunks = Chunker::of(session);
+    while let Some(Chunk { bytes, cost }) = chunks.next().await {
+        writer.write_all(&bytes).await?;
+        writer.flush().await?;
         idle.on_sent(Instant::now());
+        // The replica limits the session's unsent output, and the chunk's cost no longer counts.
         session.on_sent(cost);
     }
     Ok(())
