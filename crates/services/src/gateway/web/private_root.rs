@@ -1,7 +1,13 @@
-//! The root certificate of `https = "private"`, and the browser certificates that it signs.
+//! Creates the root certificate of `https = "private"`, and the browser certificates that it signs.
+//! That mode is for networks without the internet. `automatic_https.rs` decides when to call this.
 //!
-//! People install this root on their phones, so it is not the cluster's authority and has name
-//! constraints: it is valid only for private networks and for the servers' own names.
+//! Users install the root on their devices, which then trust whatever it signs. So the root is
+//! separate from the authority that certifies the cluster's servers, and it has name constraints.
+//! They limit it to private hosts, such as `10.1.2.3` or `ship.local`, and to the root's *names*,
+//! which are the servers' other hosts. A host is a DNS name or an IP address.
+//!
+//! A root is held in a [`Credential`]. Its `subject` is the text by which servers recognize that
+//! they need the same root, and does not appear in the certificate.
 
 use std::time::{Duration, SystemTime};
 
@@ -18,7 +24,7 @@ use rustls::pki_types::CertificateDer;
 use super::credential::Credential;
 use crate::system::hosts::{PRIVATE, is_private, is_within, network};
 
-/// The most names that a root may have besides the private networks.
+/// The maximum number of names of a root.
 const NAMES_MAX: usize = 256;
 /// The lifetime of a browser certificate. Apple's devices refuse long ones.
 const LIFETIME: Duration = Duration::from_hours(397 * 24);
@@ -26,53 +32,62 @@ const LIFETIME: Duration = Duration::from_hours(397 * 24);
 /// clocks that drift without the internet.
 const BACKDATE: Duration = Duration::from_hours(30 * 24);
 
-/// Creates a root that covers this host.
+/// Creates a root with a new key, which may certify `host`.
 pub(super) fn create(subject: &str, host: &str, now: SystemTime) -> Result<Credential, String> {
     let key = KeyPair::generate().map_err(|error| error.to_string())?;
     let names = if is_private(host) { Vec::new() } else { vec![host.to_owned()] };
     sign_root(subject, &key, names, unix_ms(now)).map_err(|error| error.to_string())
 }
 
-/// Returns the root with one more name. Its key and subject stay, so a device with the earlier
-/// version still trusts the hosts that it covered.
+/// Returns a new version of the root that also has the name `host`. The key and the certificate's
+/// common name stay the same, so a device with the earlier version still trusts the earlier hosts.
 pub(super) fn extend(root: &Credential, host: &str) -> Result<Credential, String> {
     if root.names.len() >= NAMES_MAX {
         return Err(format!("the root already has {NAMES_MAX} names; use a private address"));
     }
+
     let names = root.names.iter().cloned().chain([host.to_owned()]).collect();
     let extended = KeyPair::from_pem(&root.key)
         .and_then(|key| sign_root(&root.subject, &key, names, root.created_ms));
     extended.map_err(|error| error.to_string())
 }
 
-/// Whether the root may certify this host.
+/// Whether the root may certify `host`. Each of its names also covers the subdomains.
 pub(super) fn covers(root: &Credential, host: &str) -> bool {
     is_private(host) || root.names.iter().any(|name| is_within(host, name))
 }
 
-/// Creates a self-signed root that is valid for the private networks and for `names`.
+/// Creates a self-signed root that may certify private hosts and `names`. `created_ms` is when the
+/// root's first version was created, in Unix milliseconds.
 fn sign_root(
     subject: &str,
     key: &KeyPair,
     names: Vec<String>,
     created_ms: u64,
 ) -> Result<Credential, rcgen::Error> {
-    let permitted = PRIVATE.into_iter().chain(names.iter().map(String::as_str));
-    let key_hash = blake3::hash(key.public_key_raw());
     let mut params = CertificateParams::default();
-    params.distinguished_name =
-        common_name(&format!("chatty {}", hex::encode(&key_hash.as_bytes()[..4])));
+
+    // The common name depends only on the key, so it is the same in all versions of the root.
+    let key_hash = blake3::hash(key.public_key_raw());
+    let short_key_id = hex::encode(&key_hash.as_bytes()[..4]);
+    params.distinguished_name = common_name(&format!("chatty {short_key_id}"));
 
     // Browsers refuse two certificates with the same issuer and serial number, so each version of
     // the root derives its serial number from its names.
-    let version = blake3::keyed_hash(key_hash.as_bytes(), names.join(" ").as_bytes());
-    params.serial_number = Some(SerialNumber::from_slice(&version.as_bytes()[..16]));
+    let version_hash = blake3::keyed_hash(key_hash.as_bytes(), names.join(" ").as_bytes());
+    params.serial_number = Some(SerialNumber::from_slice(&version_hash.as_bytes()[..16]));
 
+    // The root never expires.
     params.not_before = date_time_ymd(2000, 1, 1);
     params.not_after = date_time_ymd(9999, 12, 31);
+
+    // It may sign only servers' certificates. The path length 0 forbids intermediate authorities.
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+
+    // `PRIVATE` lists the networks and domains that don't exist on the internet.
+    let permitted = PRIVATE.into_iter().chain(names.iter().map(String::as_str));
     params.name_constraints = Some(NameConstraints {
         permitted_subtrees: permitted.map(name_constraint).collect(),
         excluded_subtrees: Vec::new(),
@@ -88,7 +103,7 @@ fn sign_root(
     })
 }
 
-/// Converts a network or a DNS name into an entry of a root's name constraints.
+/// Converts a network, an IP address or a DNS name into an entry of a root's name constraints.
 fn name_constraint(text: &str) -> GeneralSubtree {
     match network(text) {
         Some(net) => {
@@ -98,7 +113,7 @@ fn name_constraint(text: &str) -> GeneralSubtree {
     }
 }
 
-/// Issues a browser certificate for these hosts, and returns it with its key.
+/// Issues a browser certificate for `hosts`. Returns the certificate and its new key, both in PEM.
 pub(super) fn issue(
     root: &Credential,
     hosts: &[String],
@@ -107,24 +122,28 @@ pub(super) fn issue(
     let issuer = Issuer::from_ca_cert_pem(&root.chain, KeyPair::from_pem(&root.key)?)?;
     let mut params = CertificateParams::new(hosts)?;
 
-    // The common name has a space, so that no verifier checks it against the name constraints.
+    // The common name has spaces, so that no verifier takes it for a host and checks it against the
+    // name constraints.
     params.distinguished_name = common_name("chatty web app");
     params.not_before = (now - BACKDATE).into();
     params.not_after = (now - BACKDATE + LIFETIME).into();
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
     params.use_authority_key_identifier_extension = true;
+
     let key = KeyPair::generate()?;
-    Ok((params.signed_by(&key, &issuer)?.pem(), key.serialize_pem()))
+    let certificate = params.signed_by(&key, &issuer)?;
+    Ok((certificate.pem(), key.serialize_pem()))
 }
 
+/// A distinguished name that consists only of this common name.
 fn common_name(name: &str) -> DistinguishedName {
     let mut distinguished = DistinguishedName::new();
     distinguished.push(DnType::CommonName, name);
     distinguished
 }
 
-/// A certificate's SHA-256 fingerprint, as devices show it.
+/// A certificate's SHA-256 fingerprint in the form that devices show, such as `3F:A0:…`.
 pub(super) fn fingerprint(certificate: &CertificateDer<'_>) -> String {
     let digits = Fingerprint::of(certificate).to_string().to_uppercase();
     let pairs: Vec<_> = digits.as_bytes().chunks(2).map(String::from_utf8_lossy).collect();
@@ -165,9 +184,10 @@ mod tests {
         let now = SystemTime::now();
         let root = create("root", "chat.example.org", now).unwrap();
         assert!(root.is_intact());
-        let inside = ["chat.example.org", "10.1.2.3", "192.168.1.9", "fd00::1", "ship.local"];
-        let outside = ["example.org", "mychat.example.org", "192.0.2.1", "2001:db8::1", "milan"];
-        for (hosts, expected) in [(inside, true), (outside, false)] {
+        let covered = ["chat.example.org", "10.1.2.3", "192.168.1.9", "fd00::1", "ship.local"];
+        let not_covered =
+            ["example.org", "mychat.example.org", "192.0.2.1", "2001:db8::1", "milan"];
+        for (hosts, expected) in [(covered, true), (not_covered, false)] {
             for host in hosts {
                 let found = (covers(&root, host), is_trusted(&root, &root, host, now));
                 assert_eq!(found, (expected, expected), "{host}");

@@ -1,8 +1,16 @@
 //! TLS for the TCP gateway: holds the current certificates, and chooses one for each handshake.
 //!
-//! Browsers and IRC clients get the web app's certificate, if there is one. Native clients get the
-//! cluster's certificate, the only one they accept. An ACME authority gets the answer to its
-//! challenge.
+//! The choice depends first on the application protocols that the client offers (ALPN):
+//!
+//! - Native clients get the *cluster certificate*. The cluster's own authority has signed it, and
+//!   they accept no other.
+//! - Browsers, like IRC clients on their own port, get the *web certificate*, if there is one. It
+//!   comes from the operator's files, or from `automatic_https.rs`.
+//! - An ACME certificate authority gets the certificate that answers its challenge.
+//!
+//! It depends next on the server name that the client asks for (SNI). A server can have up to three
+//! web origins, or [`Scope`]s. The direct and the previous origin can have separate certificates,
+//! so that a failure to get or to trust those does not affect the main origin.
 
 use std::io;
 use std::net::IpAddr;
@@ -29,64 +37,79 @@ use crate::identity::credentials::ServerCredentials;
 
 /// The ALPN protocol of native clients, the same as over QUIC.
 const ALPN_NATIVE: &[u8] = b"chatty-c/1";
-/// The ALPN protocol of their file transfers.
+/// The ALPN protocol of a native client's file transfer.
 const ALPN_TRANSFER: &[u8] = b"chatty-f/1";
-/// The ALPN protocols of browsers. They open a WebSocket with the second.
+/// The ALPN protocol of HTTP/2.
 const ALPN_HTTP2: &[u8] = b"h2";
-const ALPN_HTTP: &[u8] = b"http/1.1";
+/// The ALPN protocol of HTTP/1.1, which browsers also use to open a WebSocket.
+const ALPN_HTTP1: &[u8] = b"http/1.1";
 /// The ALPN protocol of an ACME authority that validates a challenge (RFC 8737).
 const ALPN_ACME: &[u8] = b"acme-tls/1";
 
-/// Which origin a certificate is for.
+/// Which of this server's web origins a certificate is for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Scope {
-    /// The origin that users open. With a private root, the task that certifies this origin also
-    /// certifies the other two.
+    /// The origin that users open, such as `https://chat.example.org`. If the cluster has its own
+    /// root certificate, the task that certifies this origin also certifies the other two.
     Main,
-    /// The origin that leads to this server alone. Each server orders its own certificate for it.
+    /// The origin that leads to this server alone, such as `https://s1.example.org`. Each server
+    /// gets its own certificate for it.
     Direct,
-    /// The previous public name.
+    /// The origin that users opened before the cluster's public name was changed.
     Previous,
 }
 
-/// The current certificates. Clones share them.
+/// The current certificates of one [`Scope`]. Clones share them.
+///
+/// [`Self::new`] creates the value for the main scope, which performs all handshakes. It contains a
+/// nested value for each of the other two scopes, which [`Self::of`] returns so that they can be
+/// set.
 #[derive(Clone)]
 pub(crate) struct Certificates(Arc<Inner>);
 
+/// The state that the clones of a [`Certificates`] share.
 struct Inner {
-    /// The paths of the web app's certificate and key, if the operator provides them.
-    files: Option<Certificate>,
-    configs: RwLock<TlsConfigs>,
-    /// The certificates of this server's other origins.
-    others: Vec<(Scope, Certificates)>,
+    /// The paths of the web certificate and its key, if the operator provides them.
+    operator_files: Option<Certificate>,
+    state: RwLock<ScopeState>,
+    /// The certificates of the direct and the previous origin. In those, this list is empty.
+    other_scopes: Vec<(Scope, Certificates)>,
 }
 
+/// The TLS configurations of one scope, and what is known about them. Each configuration presents
+/// one certificate, and is `None` while there is no such certificate.
 #[derive(Clone, Default)]
-struct TlsConfigs {
+struct ScopeState {
+    /// Presents the cluster certificate. Only the main scope has it.
     native: Option<Arc<ServerConfig>>,
+    /// Presents the web certificate.
     web: Option<WebConfigs>,
     /// The certificate chain and the key, as they were last loaded from the operator's files.
     loaded_files: Option<(String, String)>,
-    /// The answer to the current ACME challenge.
+    /// Presents the answer to the current ACME challenge.
     challenge: Option<Arc<ServerConfig>>,
-    /// The private root that signed the certificate for browsers.
+    /// The cluster's own root certificate, if that has signed the web certificate.
     root: Option<Arc<CertificateDer<'static>>>,
+    /// Why the last attempt to get the web certificate automatically has failed.
     https_error: Option<String>,
-    /// The host that these configurations are for. It only matters in [`Inner::others`].
+    /// The host of the scope's origin, or empty if it has none. This is ignored in the main scope,
+    /// which serves every handshake that is not for the host of another scope.
     host: String,
 }
 
-/// The uses of the web app's certificate.
+/// The TLS configurations that present the web certificate.
 #[derive(Clone)]
 struct WebConfigs {
     browser: Arc<ServerConfig>,
+    /// Unlike `browser`, this has no ALPN protocols, and lets the client present a certificate.
     irc: Arc<ServerConfig>,
+    /// When the certificate is valid, or `None` if its dates can't be read.
     validity: Option<Validity>,
 }
 
 /// An accepted connection, by kind of client.
 pub(super) enum TlsClient {
-    /// A browser or another HTTP client.
+    /// A browser or another client that uses HTTP/1.1.
     Browser(Box<TlsStream<TcpStream>>),
     /// An HTTP client that uses HTTP/2.
     Http2(Box<TlsStream<TcpStream>>),
@@ -101,57 +124,62 @@ pub(super) enum TlsClient {
 impl Certificates {
     /// Loads the certificates at startup. If the web certificate is unusable, the error is logged
     /// and the server runs without it.
-    pub(crate) fn new(files: Option<Certificate>, credentials: &ServerCredentials) -> Self {
-        let others =
+    pub(crate) fn new(
+        operator_files: Option<Certificate>,
+        credentials: &ServerCredentials,
+    ) -> Self {
+        let other_scopes =
             [Scope::Direct, Scope::Previous].map(|scope| (scope, Self::unloaded(None, Vec::new())));
-        let this = Self::unloaded(files, others.into());
+        let main = Self::unloaded(operator_files, other_scopes.into());
 
-        this.set_cluster_certificate(credentials);
-        if let Err(error) = this.reload() {
+        main.set_cluster_certificate(credentials);
+        if let Err(error) = main.reload() {
             tracing::error!("{error}");
         }
-        this
+        main
     }
 
-    fn unloaded(files: Option<Certificate>, others: Vec<(Scope, Self)>) -> Self {
-        Self(Arc::new(Inner { files, configs: RwLock::default(), others }))
+    /// Creates the value for one scope, without any certificate yet.
+    fn unloaded(operator_files: Option<Certificate>, other_scopes: Vec<(Scope, Self)>) -> Self {
+        Self(Arc::new(Inner { operator_files, state: RwLock::default(), other_scopes }))
     }
 
     /// Presents this cluster certificate to native clients from now on.
     pub(crate) fn set_cluster_certificate(&self, credentials: &ServerCredentials) {
         match for_native_clients(credentials) {
-            Ok(config) => self.change(|configs| configs.native = Some(config)),
-            // Unlikely, since the QUIC endpoint just accepted it.
+            Ok(config) => self.update(|state| state.native = Some(config)),
+            // This is unlikely, since the QUIC endpoint has just accepted the same certificate.
             Err(error) => tracing::error!("cannot offer TLS over TCP to native clients: {error}"),
         }
     }
 
-    /// Reloads the web certificate. Returns a message if it changed.
+    /// Reloads the web certificate from the operator's files. Returns a message for the operator,
+    /// or `None` if the files are unchanged or none are configured.
     ///
     /// # Errors
     /// The files are unusable. The previous certificate stays in use.
     pub(crate) fn reload(&self) -> Result<Option<String>, String> {
-        let Some(paths) = &self.0.files else { return Ok(None) };
+        let Some(paths) = &self.0.operator_files else { return Ok(None) };
         let read =
             |path: &Path| files::read(path).map_err(|error| self.reload_error(error.to_string()));
         let contents = (read(&paths.chain)?, read(&paths.key)?);
-        if self.configs().loaded_files.as_ref() == Some(&contents) {
+        if self.snapshot().loaded_files.as_ref() == Some(&contents) {
             return Ok(None);
         }
 
         let (chain_pem, key_pem) = &contents;
         let web = for_browsers(chain_pem, key_pem)
             .map_err(|cause| self.reload_error(format!("{}: {cause}", paths.chain.display())))?;
-        self.change(|configs| {
-            configs.web = Some(web);
-            configs.loaded_files = Some(contents);
+        self.update(|state| {
+            state.web = Some(web);
+            state.loaded_files = Some(contents);
         });
         Ok(Some("loaded a new certificate for the web app".to_owned()))
     }
 
     /// Adds to the cause of a failed reload what the failure means for the web app.
     fn reload_error(&self, cause: String) -> String {
-        let consequence = if self.configs().web.is_some() {
+        let consequence = if self.snapshot().web.is_some() {
             "the web app keeps its current certificate"
         } else {
             "the web app has no certificate"
@@ -159,48 +187,51 @@ impl Certificates {
         format!("{cause}; {consequence}")
     }
 
-    /// Returns the validity of the certificate for browsers, if there is one.
+    /// Returns when the web certificate is valid, or `None` if there is no such certificate.
     pub(crate) fn validity(&self) -> Option<Validity> {
-        self.configs().web?.validity
+        self.snapshot().web?.validity
     }
 
-    /// Returns why the last attempt to get or renew that certificate failed, here or on a linked
-    /// server that shares it. It is cleared once there is a fresh certificate.
+    /// Returns why the last attempt to get or renew the web certificate of any scope has failed.
+    /// The attempt may be that of a linked server that shares the certificate. The error is cleared
+    /// once there is a fresh certificate.
     pub(crate) fn https_error(&self) -> Option<String> {
-        self.configs()
-            .https_error
-            .or_else(|| self.0.others.iter().find_map(|(_, other)| other.https_error()))
+        let own_error = self.snapshot().https_error;
+        own_error.or_else(|| self.0.other_scopes.iter().find_map(|(_, other)| other.https_error()))
     }
 
-    /// Returns the certificates of a scope, and records that they are for `host`. If the scope has
-    /// no separate ones, it uses `self`.
+    /// Sets the host of `scope`, and returns that scope's certificates so that the caller can set
+    /// them. From now on, handshakes for `host` use them. An empty host matches no handshake.
     ///
-    /// The other origins have separate certificates, so that a failure to get or to trust them does
-    /// not affect the public name.
+    /// `self` must be the certificates of the main scope, or already those of `scope`.
     pub(super) fn of(&self, scope: Scope, host: &str) -> Self {
-        let found = self.0.others.iter().find(|(other_scope, _)| *other_scope == scope);
-        let other = found.map_or(self, |(_, other)| other);
-        other.change(|configs| host.clone_into(&mut configs.host));
-        other.clone()
+        let nested = self.0.other_scopes.iter().find(|(other_scope, _)| *other_scope == scope);
+        let certificates = nested.map_or(self, |(_, certificates)| certificates);
+        certificates.update(|state| host.clone_into(&mut state.host));
+        certificates.clone()
     }
 
-    /// What to present in a handshake with this server name.
-    fn configs_for(&self, name: Option<&str>) -> TlsConfigs {
-        let mut configs = self.configs();
-        let mut others = self.0.others.iter().map(|(_, other)| other.configs());
-        if let Some(other) = others.find(|other| is_for_host(name, &other.host)) {
-            configs.web = other.web.or(configs.web);
-            configs.challenge = other.challenge;
+    /// Returns the configurations for a handshake in which the client asks for `server_name`. They
+    /// are the main scope's, unless the name is the host of another scope.
+    fn state_for(&self, server_name: Option<&str>) -> ScopeState {
+        let mut state = self.snapshot();
+        let mut other_states = self.0.other_scopes.iter().map(|(_, other)| other.snapshot());
+        if let Some(other) = other_states.find(|other| is_for_host(server_name, &other.host)) {
+            // The main certificate may cover this host too, so it serves as a fallback. The answer
+            // to a challenge is for a single host, so the main scope's would be of no use.
+            state.web = other.web.or(state.web);
+            state.challenge = other.challenge;
         }
-        configs
+        state
     }
 
+    /// Sets or clears this scope's part of what [`Self::https_error`] returns.
     pub(super) fn set_https_error(&self, error: Option<String>) {
-        self.change(|configs| configs.https_error = error);
+        self.update(|state| state.https_error = error);
     }
 
-    /// Presents this certificate to browsers from now on. `root` is the private root, if one
-    /// signed it.
+    /// Presents this web certificate from now on. `chain` and `key` are in PEM. `root` is the
+    /// cluster's own root certificate, if that has signed it.
     pub(super) fn set_for_browsers(
         &self,
         chain: &str,
@@ -208,34 +239,36 @@ impl Certificates {
         root: Option<CertificateDer<'static>>,
     ) -> Result<(), String> {
         let web = for_browsers(chain, key)?;
-        self.change(|configs| {
-            configs.web = Some(web);
-            configs.root = root.map(Arc::new);
+        self.update(|state| {
+            state.web = Some(web);
+            state.root = root.map(Arc::new);
         });
         Ok(())
     }
 
-    /// Returns the root that devices must install, with `https = "private"`.
+    /// Returns the root certificate that devices must install, if `https = "private"` is
+    /// configured.
     pub(super) fn private_root(&self) -> Option<Arc<CertificateDer<'static>>> {
-        self.0.configs.read().unwrap_or_else(PoisonError::into_inner).root.clone()
+        self.0.state.read().unwrap_or_else(PoisonError::into_inner).root.clone()
     }
 
-    /// Sets or clears the certificate and key that answer an ACME challenge.
+    /// Sets or clears the answer to an ACME challenge: a certificate and its key, in PEM.
     pub(super) fn set_challenge(&self, answer: Option<(String, String)>) -> Result<(), String> {
-        let answer = match answer {
+        let config = match answer {
             Some((certificate, key)) => Some(for_challenge(&certificate, &key)?),
             None => None,
         };
-        self.change(|configs| configs.challenge = answer);
+        self.update(|state| state.challenge = config);
         Ok(())
     }
 
-    fn configs(&self) -> TlsConfigs {
-        self.0.configs.read().unwrap_or_else(PoisonError::into_inner).clone()
+    /// Returns a copy of this scope's state.
+    fn snapshot(&self) -> ScopeState {
+        self.0.state.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    fn change(&self, change: impl FnOnce(&mut TlsConfigs)) {
-        change(&mut self.0.configs.write().unwrap_or_else(PoisonError::into_inner));
+    fn update(&self, change: impl FnOnce(&mut ScopeState)) {
+        change(&mut self.0.state.write().unwrap_or_else(PoisonError::into_inner));
     }
 
     /// Performs a handshake, choosing the certificate by the client's ALPN protocols.
@@ -243,27 +276,30 @@ impl Certificates {
     /// # Errors
     /// Why the handshake failed.
     pub(super) async fn accept(&self, stream: TcpStream) -> Result<TlsClient, String> {
+        // Read only the client's first message, which has its protocols and the server name.
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await;
         let hello = hello.map_err(|error| error.to_string())?;
         let offers = |wanted: &[u8]| {
             hello.client_hello().alpn().is_some_and(|mut all| all.any(|offered| offered == wanted))
         };
-        let configs = self.configs_for(hello.client_hello().server_name());
-        let (config, client): (_, fn(_) -> TlsClient) = if offers(ALPN_NATIVE) {
-            (configs.native, TlsClient::Native)
+
+        // Choose the configuration, and the variant of `TlsClient` that will wrap the stream.
+        let state = self.state_for(hello.client_hello().server_name());
+        let (config, wrap): (_, fn(_) -> TlsClient) = if offers(ALPN_NATIVE) {
+            (state.native, TlsClient::Native)
         } else if offers(ALPN_TRANSFER) {
-            (configs.native, TlsClient::Transfer)
+            (state.native, TlsClient::Transfer)
         } else if offers(ALPN_ACME) {
-            (configs.challenge, TlsClient::Validator)
+            (state.challenge, TlsClient::Validator)
         } else if offers(ALPN_HTTP2) {
-            (configs.web.map(|web| web.browser), TlsClient::Http2)
+            (state.web.map(|web| web.browser), TlsClient::Http2)
         } else {
-            (configs.web.map(|web| web.browser), TlsClient::Browser)
+            (state.web.map(|web| web.browser), TlsClient::Browser)
         };
 
         let config = config.ok_or("there is no certificate for this kind of client")?;
         let stream = hello.into_stream(config).await.map_err(|error| error.to_string())?;
-        Ok(client(Box::new(stream)))
+        Ok(wrap(Box::new(stream)))
     }
 
     /// Performs the handshake of an IRC client, which may present a certificate of its own.
@@ -272,22 +308,25 @@ impl Certificates {
         stream: TcpStream,
     ) -> io::Result<TlsStream<TcpStream>> {
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
-        // Some IRC clients send no name, although they expect the public one. The placeholder `*`
-        // matches no other origin, so they get the main certificate.
-        let configs = self.configs_for(Some(hello.client_hello().server_name().unwrap_or("*")));
-        let web = configs.web.ok_or_else(|| io::Error::other("the web app has no certificate"))?;
+        // Some IRC clients send no server name, although they expect the main certificate. `None`
+        // would select a scope whose host is an IP address, whereas `*` matches no other scope.
+        let state = self.state_for(Some(hello.client_hello().server_name().unwrap_or("*")));
+        let web = state.web.ok_or_else(|| io::Error::other("the web app has no certificate"))?;
         hello.into_stream(web.irc).await
     }
 }
 
-/// Whether a handshake with this server name is for a host. For an IP address, browsers send no
-/// name, and an ACME authority sends its reverse name (RFC 8738).
-fn is_for_host(name: Option<&str>, host: &str) -> bool {
-    match host.parse::<IpAddr>() {
-        Ok(_) => {
-            name.is_none_or(|name| name.ends_with(".in-addr.arpa") || name.ends_with(".ip6.arpa"))
-        }
-        Err(_) => name.is_some_and(|name| name.eq_ignore_ascii_case(host)),
+/// Whether a handshake in which the client asks for `server_name` is meant for `host`.
+///
+/// A server name can't be an IP address. For such a host, browsers send no name, and an ACME
+/// authority sends the address's reverse DNS name (RFC 8738).
+fn is_for_host(server_name: Option<&str>, host: &str) -> bool {
+    let is_ip_address = host.parse::<IpAddr>().is_ok();
+    if is_ip_address {
+        server_name
+            .is_none_or(|name| name.ends_with(".in-addr.arpa") || name.ends_with(".ip6.arpa"))
+    } else {
+        server_name.is_some_and(|name| name.eq_ignore_ascii_case(host))
     }
 }
 
@@ -304,10 +343,10 @@ pub(super) fn chain(pem: &str) -> Result<Vec<CertificateDer<'static>>, String> {
     }
 }
 
-/// Pairs a certificate with its key.
+/// Pairs a certificate chain with its private key, which is in PEM.
 ///
 /// # Errors
-/// If they do not match, or the key cannot be read.
+/// The key does not match the first certificate, or cannot be read.
 pub(super) fn certified(
     chain: Vec<CertificateDer<'static>>,
     key: &str,
@@ -325,50 +364,63 @@ fn private_key(pem: &str) -> Result<PrivateKeyDer<'static>, String> {
         .map_err(|_| "its key is not a PEM private key".to_owned())
 }
 
-/// Builds the TLS configuration that presents the cluster's certificate.
-fn for_native_clients(credentials: &ServerCredentials) -> Result<Arc<ServerConfig>, String> {
-    let own = CertificateDer::pem_slice_iter(credentials.credentials.cert_pem.as_bytes()).take(1);
-    let authorities = CertificateDer::pem_slice_iter(credentials.authority_pem.as_bytes());
+/// Builds the TLS configuration that presents the cluster certificate, followed by the certificate
+/// of the cluster's authority.
+fn for_native_clients(server: &ServerCredentials) -> Result<Arc<ServerConfig>, String> {
+    let key_pair = &server.credentials;
+    let own = CertificateDer::pem_slice_iter(key_pair.cert_pem.as_bytes()).take(1);
+    let authorities = CertificateDer::pem_slice_iter(server.authority_pem.as_bytes());
     let chain = own.chain(authorities).collect::<Result<Vec<_>, _>>();
     let chain = chain.map_err(|_| "no certificate".to_owned())?;
 
-    let key = certified(chain, &credentials.credentials.key_pem)?;
-    config(key, &[ALPN_NATIVE, ALPN_TRANSFER])
+    let certificate = certified(chain, &key_pair.key_pem)?;
+    server_config(certificate, &[ALPN_NATIVE, ALPN_TRANSFER])
 }
 
-/// Builds the TLS configurations that present the web app's certificate.
-fn for_browsers(pem: &str, key: &str) -> Result<WebConfigs, String> {
-    let chain = chain(pem)?;
+/// Builds the TLS configurations that present the web certificate.
+fn for_browsers(chain_pem: &str, key_pem: &str) -> Result<WebConfigs, String> {
+    let chain = chain(chain_pem)?;
     let validity = chain.first().and_then(|leaf| Validity::of(leaf).ok());
-    let key = certified(chain, key)?;
-    let clients = Arc::new(AnyCertificate(provider().signature_verification_algorithms));
-    let irc = config_with(key.clone(), &[], clients)?;
-    Ok(WebConfigs { browser: config(key, &[ALPN_HTTP2, ALPN_HTTP])?, irc, validity })
+    let certificate = certified(chain, key_pem)?;
+
+    // IRC users may identify themselves with a certificate that they have signed themselves.
+    let any_client = Arc::new(AnyCertificate(provider().signature_verification_algorithms));
+    let irc = server_config_with_verifier(certificate.clone(), &[], any_client)?;
+    let browser = server_config(certificate, &[ALPN_HTTP2, ALPN_HTTP1])?;
+    Ok(WebConfigs { browser, irc, validity })
 }
 
 /// Builds the TLS configuration that answers an ACME challenge.
-fn for_challenge(certificate: &str, key: &str) -> Result<Arc<ServerConfig>, String> {
-    let key = provider().key_provider.load_private_key(private_key(key)?);
-    // `certified` would reject the challenge's critical extension.
-    let key = CertifiedKey::new(chain(certificate)?, key.map_err(|error| error.to_string())?);
-    config(key, &[ALPN_ACME])
+fn for_challenge(certificate_pem: &str, key_pem: &str) -> Result<Arc<ServerConfig>, String> {
+    // `certified` can't be used here. It parses the certificate, and would reject the critical
+    // extension that holds the answer.
+    let key = provider().key_provider.load_private_key(private_key(key_pem)?);
+    let chain = chain(certificate_pem)?;
+    let key = key.map_err(|error| error.to_string())?;
+    server_config(CertifiedKey::new(chain, key), &[ALPN_ACME])
 }
 
-fn config(key: CertifiedKey, protocols: &[&[u8]]) -> Result<Arc<ServerConfig>, String> {
-    config_with(key, protocols, Arc::new(NoClientAuth))
-}
-
-fn config_with(
-    key: CertifiedKey,
+/// Builds a TLS configuration that presents `certificate`, and speaks these ALPN protocols.
+fn server_config(
+    certificate: CertifiedKey,
     protocols: &[&[u8]],
-    clients: Arc<dyn ClientCertVerifier>,
+) -> Result<Arc<ServerConfig>, String> {
+    server_config_with_verifier(certificate, protocols, Arc::new(NoClientAuth))
+}
+
+/// Like [`server_config`], but `verifier` decides whether to ask for a client's certificate, and
+/// whether to accept it.
+fn server_config_with_verifier(
+    certificate: CertifiedKey,
+    protocols: &[&[u8]],
+    verifier: Arc<dyn ClientCertVerifier>,
 ) -> Result<Arc<ServerConfig>, String> {
     let builder = ServerConfig::builder_with_provider(provider())
-        // Windows 10's own library has no TLS 1.3.
+        // TLS 1.2 is allowed because Windows 10's own library has no TLS 1.3.
         .with_protocol_versions(&[&TLS13, &TLS12])
         .map_err(|error| format!("TLS: {error}"))?;
-    let resolver = Arc::new(SingleCertAndKey::from(key));
-    let mut config = builder.with_client_cert_verifier(clients).with_cert_resolver(resolver);
+    let resolver = Arc::new(SingleCertAndKey::from(certificate));
+    let mut config = builder.with_client_cert_verifier(verifier).with_cert_resolver(resolver);
     config.alpn_protocols = protocols.iter().map(|protocol| protocol.to_vec()).collect();
     Ok(Arc::new(config))
 }

@@ -1,5 +1,9 @@
-//! Checks whether browsers will trust this server's web app. An untrusted certificate fails
-//! silently, also during failover from another server, so the operator is warned in advance.
+//! Checks the `[web]` section of the configuration for reasons why browsers on other machines could
+//! not open this server's web app. `chatty-server check` prints the result.
+//!
+//! Most of the checks concern a certificate that the operator provides. An untrusted certificate
+//! fails silently when the web app fails over from another server, so the operator is warned in
+//! advance.
 
 use std::time::SystemTime;
 
@@ -13,47 +17,60 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 use super::tls::{certified, chain};
 use crate::config::Web;
 
-/// Returns why remote browsers cannot open the web app, if they cannot. A reverse proxy's
-/// certificate is not checked.
+/// Returns why browsers on other machines cannot open the web app, or `None` if no problem is
+/// found. In the returned text, "it" is the web app. A reverse proxy's certificate is not checked.
 pub(crate) fn trust_problem(web: &Web) -> Option<String> {
     if web.listen.is_empty() {
         return Some("disabled: set listen in [web]".to_owned());
     }
     if web.https.is_some() {
+        // The server gets a suitable certificate by itself.
         return None;
     }
 
-    let is_near = web.listen.iter().all(|address| address.ip().is_loopback());
     let Some(certificate) = &web.certificate else {
-        let reason = "browsers on other machines cannot open it: set https, or certificate and key, in [web]";
-        return (!is_near).then(|| reason.to_owned());
+        // A server that listens only on loopback is for this machine, or is behind a proxy.
+        if web.listen.iter().all(|address| address.ip().is_loopback()) {
+            return None;
+        }
+        let reason = "browsers on other machines cannot open it: set https, or certificate and \
+                      key, in [web]";
+        return Some(reason.to_owned());
     };
-
-    let file = certificate.chain.display();
-    let Some(address) = &web.address else {
+    let Some(origin) = &web.address else {
         return Some("browsers do not trust it: set address in [web]".to_owned());
     };
 
-    let read = [&certificate.chain, &certificate.key].map(|path| files::read(path));
-    let reason = match read {
-        [Ok(chain), Ok(key)] => {
-            check_certificate(&chain, &key, address, SystemTime::now()).err()?
-        }
-        [Err(error), _] | [_, Err(error)] => {
+    let contents = (files::read(&certificate.chain), files::read(&certificate.key));
+    let (chain_pem, key_pem) = match contents {
+        (Ok(chain_pem), Ok(key_pem)) => (chain_pem, key_pem),
+        (Err(error), _) | (_, Err(error)) => {
             return Some(format!("browsers do not trust it: {error}"));
         }
     };
+
+    let Err(reason) = check_certificate(&chain_pem, &key_pem, origin, SystemTime::now()) else {
+        return None;
+    };
+    let file = certificate.chain.display();
     Some(format!("browsers do not trust it: {file}: {reason}"))
 }
 
-/// Checks that a browser would accept a certificate for this address at this time, as far as
-/// possible without its root store.
-fn check_certificate(pem: &str, key: &str, address: &str, now: SystemTime) -> Result<(), String> {
-    let chain = chain(pem)?;
-    certified(chain.clone(), key)?;
-    let Some(leaf) = chain.first() else { return Err("it is empty".to_owned()) };
-    if !matches_host(leaf, address) {
-        return Err(format!("the certificate is not for {address}"));
+/// Checks that a browser would accept a certificate for the web app at `origin` at this time, as
+/// far as that is possible without the browser's list of trusted authorities.
+fn check_certificate(
+    chain_pem: &str,
+    key_pem: &str,
+    origin: &str,
+    now: SystemTime,
+) -> Result<(), String> {
+    let certificates = chain(chain_pem)?;
+    // This fails unless the key belongs to the certificate.
+    certified(certificates.clone(), key_pem)?;
+
+    let Some(leaf) = certificates.first() else { return Err("it is empty".to_owned()) };
+    if !matches_host(leaf, origin) {
+        return Err(format!("the certificate is not for {origin}"));
     }
 
     let validity = Validity::of(leaf).map_err(|error| error.to_string())?;
@@ -69,15 +86,15 @@ fn check_certificate(pem: &str, key: &str, address: &str, now: SystemTime) -> Re
     if parsed.issuer().as_raw() == parsed.subject().as_raw() {
         return Err("the certificate is self-signed".to_owned());
     }
-    if chain.len() == 1 {
-        let what = "the intermediate certificate is missing; use fullchain.pem";
-        return Err(what.to_owned());
+    if certificates.len() == 1 {
+        return Err("the intermediate certificate is missing; use fullchain.pem".to_owned());
     }
     Ok(())
 }
 
-fn matches_host(leaf: &CertificateDer<'_>, address: &str) -> bool {
-    let host = super::site::origin_host(address).trim_matches(['[', ']']);
+/// Whether the certificate is valid for the origin's host, which may be a name or an IP address.
+fn matches_host(leaf: &CertificateDer<'_>, origin: &str) -> bool {
+    let host = super::site::origin_host(origin).trim_matches(['[', ']']);
     let Ok(name) = ServerName::try_from(host) else { return false };
     ParsedCertificate::try_from(leaf).is_ok_and(|leaf| verify_server_name(&leaf, &name).is_ok())
 }
@@ -91,7 +108,7 @@ mod tests {
     use super::*;
     use crate::config::Certificate;
 
-    const PAGE: &str = "https://chat.example.org";
+    const ORIGIN: &str = "https://chat.example.org";
 
     fn params(name: &str) -> CertificateParams {
         let mut params = CertificateParams::new([name.to_owned()]).unwrap();
@@ -117,27 +134,33 @@ mod tests {
     fn each_certificate_problem_is_reported() {
         let now = SystemTime::now();
         let (leaf, authority, key) = issued("chat.example.org");
-        let whole = format!("{leaf}{authority}");
-        assert_eq!(check_certificate(&whole, &key, PAGE, now), Ok(()));
+        let full_chain = format!("{leaf}{authority}");
+        assert_eq!(check_certificate(&full_chain, &key, ORIGIN, now), Ok(()));
 
-        let own_key = KeyPair::generate().unwrap();
-        let own = params("chat.example.org").self_signed(&own_key).unwrap().pem();
+        let self_signed_key = KeyPair::generate().unwrap();
+        let self_signed = params("chat.example.org").self_signed(&self_signed_key).unwrap().pem();
         let late = now + Duration::from_secs(7200);
         let early = now - Duration::from_secs(7200);
-        let bad = [
+        let cases = [
             (
-                check_certificate(&whole, &key, "https://other.example", now),
+                check_certificate(&full_chain, &key, "https://other.example", now),
                 "not for https://other.example",
             ),
-            (check_certificate(&whole, &own_key.serialize_pem(), PAGE, now), "key does not match"),
-            (check_certificate(&whole, &key, PAGE, late), "has expired"),
-            (check_certificate(&whole, &key, PAGE, early), "not valid yet"),
-            (check_certificate(&own, &own_key.serialize_pem(), PAGE, now), "self-signed"),
-            (check_certificate(&leaf, &key, PAGE, now), "use fullchain.pem"),
-            (check_certificate("rubbish", &key, PAGE, now), "no PEM certificate"),
+            (
+                check_certificate(&full_chain, &self_signed_key.serialize_pem(), ORIGIN, now),
+                "key does not match",
+            ),
+            (check_certificate(&full_chain, &key, ORIGIN, late), "has expired"),
+            (check_certificate(&full_chain, &key, ORIGIN, early), "not valid yet"),
+            (
+                check_certificate(&self_signed, &self_signed_key.serialize_pem(), ORIGIN, now),
+                "self-signed",
+            ),
+            (check_certificate(&leaf, &key, ORIGIN, now), "use fullchain.pem"),
+            (check_certificate("rubbish", &key, ORIGIN, now), "no PEM certificate"),
         ];
-        for (judged, expected) in bad {
-            let error = judged.unwrap_err();
+        for (result, expected) in cases {
+            let error = result.unwrap_err();
             assert!(error.contains(expected), "{expected}: {error}");
         }
     }
@@ -157,16 +180,20 @@ mod tests {
         };
         let web = |listen: &[&str]| {
             let listen = listen.iter().map(|address| address.parse().unwrap()).collect();
-            Web { listen, address: Some(PAGE.to_owned()), ..Web::default() }
+            Web { listen, address: Some(ORIGIN.to_owned()), ..Web::default() }
         };
-        let far = web(&["0.0.0.0:443"]);
-        let whole = Web { certificate: certificate(format!("{leaf}{authority}")), ..far.clone() };
-        assert_eq!([trust_problem(&whole), trust_problem(&web(&["127.0.0.1:7400"]))], [None, None]);
-        let alone = Web { certificate: certificate(leaf.clone()), ..far.clone() };
+        let public = web(&["0.0.0.0:443"]);
+        let full_chain =
+            Web { certificate: certificate(format!("{leaf}{authority}")), ..public.clone() };
+        assert_eq!(
+            [trust_problem(&full_chain), trust_problem(&web(&["127.0.0.1:7400"]))],
+            [None, None]
+        );
+        let leaf_only = Web { certificate: certificate(leaf.clone()), ..public.clone() };
         for (web, expected) in [
             (web(&[]), "disabled"),
-            (far, "set https, or certificate and key"),
-            (alone, "use fullchain.pem"),
+            (public, "set https, or certificate and key"),
+            (leaf_only, "use fullchain.pem"),
         ] {
             let reason = trust_problem(&web).unwrap();
             assert!(reason.contains(expected), "{expected}: {reason}");
