@@ -1,10 +1,18 @@
-//! Translates the texts of emails and of ntfy notifications, with the web app's Fluent catalogs.
+//! Translates the texts of emails, and of the push notifications that are sent through ntfy.
 //!
-//! This is not a full Fluent parser. A text must be on one line, and the only syntax that it can
-//! use is an argument, written as `{ $name }`.
+//! The translations are two of the web app's Fluent files, which are compiled into the server. A
+//! language's *catalog* is those two files joined. Each entry has an ID and a *pattern*:
+//!
+//! ```text
+//! mail-invitation-subject = { $inviter } invites you to { $chat }
+//! ```
+//!
+//! This is not a full Fluent parser. An entry must be on one line, and the only syntax that its
+//! pattern can use is an argument, written as `{ $name }`.
 
 use chatty_core::types::translatable::Text;
 
+/// Builds an array of `(language, catalog)` pairs from the files of the given languages.
 macro_rules! catalogs {
     ($($language:literal),*) => {
         [$(($language, concat!(
@@ -13,18 +21,21 @@ macro_rules! catalogs {
         ))),*]
     };
 }
+
 /// Each language with its catalog. English comes first, because it is the fallback.
 const CATALOGS: [(&str, &str); 5] = catalogs!("en", "de", "es", "fr", "ja");
 
 /// The texts in one language.
 #[derive(Clone, Copy)]
 pub(crate) struct Texts {
+    /// The language's code, such as `de`.
     pub(crate) language: &'static str,
     catalog: &'static str,
 }
 
 impl Texts {
-    /// The texts for a tag such as `de-CH`, or else the English ones.
+    /// The texts for a language tag such as `de-CH`, of which only the `de` counts. A language
+    /// without a catalog gets the English texts.
     pub(crate) fn of(tag: &str) -> Self {
         let wanted = tag.split('-').next();
         let found = CATALOGS.into_iter().find(|(language, _)| wanted == Some(language));
@@ -32,30 +43,39 @@ impl Texts {
         Self { language, catalog }
     }
 
-    /// Translates a text that has a code. Any other text is returned as it is.
+    /// Translates a [`Text`], whose code is the ID of its entry in the catalog. A text without a
+    /// code is returned untranslated.
     pub(crate) fn translate(self, text: &Text) -> String {
-        let Some(code) = text.code() else { return text.to_string() };
-        let values: Vec<_> =
+        let Some(id) = text.code() else { return text.to_string() };
+
+        // `get` takes string slices, so format the values first and then borrow them.
+        let formatted_args: Vec<_> =
             text.args().iter().map(|(name, value)| (name, value.to_string())).collect();
         let args: Vec<_> =
-            values.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-        self.get(code, &args).trim_end().to_owned()
+            formatted_args.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+
+        // An empty last argument, such as a file's caption, would leave a space at the end.
+        self.get(id, &args).trim_end().to_owned()
     }
 
-    /// The text with this ID, with its arguments filled in. An unknown ID stands in for its text.
+    /// Looks up the pattern with this ID, and fills in `args`, which are `(name, value)` pairs. If
+    /// the catalog has no such entry, the result is the ID itself.
     pub(crate) fn get(self, id: &str, args: &[(&str, &str)]) -> String {
         let mut lines = self.catalog.lines();
-        let pattern =
-            lines.find_map(|line| line.strip_prefix(id)?.strip_prefix(" = ")).unwrap_or(id);
+        let found = lines.find_map(|line| line.strip_prefix(id)?.strip_prefix(" = "));
+        let pattern = found.unwrap_or(id);
+
+        // For example, `Open { $chat } now` splits into `Open ` and `chat } now`.
         pattern.split("{ $").map(|part| fill_argument(part, args)).collect()
     }
 }
 
-/// Fills in one part of a pattern that was split at `{ $`. Such a part starts with `name }`, unless
-/// it is the text before the first argument.
+/// Replaces the `name }` at the start of `part` with that argument's value, or with nothing if
+/// `args` lacks it. `part` comes from a pattern that was split at `{ $`. The first part has no
+/// argument, and is returned unchanged.
 fn fill_argument(part: &str, args: &[(&str, &str)]) -> String {
     let Some((name, rest)) = part.split_once(" }") else { return part.to_owned() };
-    let argument = args.iter().find(|(known, _)| *known == name);
+    let argument = args.iter().find(|(arg_name, _)| *arg_name == name);
     let value = argument.map_or("", |&(_, value)| value);
     format!("{value}{rest}")
 }
@@ -75,6 +95,7 @@ mod tests {
 
     #[test]
     fn an_argument_is_not_expanded_again() {
+        // There is no catalog for `tlh` (Klingon), so the text is in English.
         let text = Texts::of("tlh")
             .get("mail-invitation-subject", &[("inviter", "{ $chat }"), ("chat", "Crew")]);
         assert_eq!(text, "{ $chat } invites you to Crew");

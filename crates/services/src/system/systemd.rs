@@ -1,5 +1,9 @@
-//! What systemd expects of a service: a notification when it is ready (`sd_notify(3)`), and a
-//! priority before each log line (`sd-daemon(3)`).
+//! Lets the server cooperate with systemd, when it runs as a systemd service.
+//!
+//! - The server tells systemd when it has started (`sd_notify(3)`).
+//! - A log line that goes to the journal gets a prefix with its syslog priority, such as `<4>` for
+//!   a warning (`sd-daemon(3)`).
+//! - A special exit code keeps systemd from restarting a server whose configuration is wrong.
 
 use std::ffi::OsString;
 use std::io;
@@ -7,13 +11,14 @@ use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::sync::LazyLock;
 
-/// The exit code for a wrong configuration under a unit of `Type=notify`, which then does not
-/// restart.
+/// The exit code of a server that runs under systemd and has a wrong configuration. chatty's unit
+/// lists this code in `RestartPreventExitStatus`, so systemd doesn't restart the server.
 pub const EXIT_CONFIG: u8 = 78;
 
-/// The words that give a log line its level, and their priorities.
+/// Each word that shows a log line's level, with the prefix for that syslog priority.
 const PRIORITIES: [(&str, &str); 6] = [
     ("ERROR", "<3>"),
+    // A fatal error starts with the program's name instead of a level.
     ("chatty-server:", "<3>"),
     ("WARN", "<4>"),
     ("INFO", "<6>"),
@@ -21,14 +26,17 @@ const PRIORITIES: [(&str, &str); 6] = [
     ("TRACE", "<7>"),
 ];
 
-/// The socket of a unit of `Type=notify`.
+/// The address of the socket on which systemd awaits notifications, as it does for a unit of
+/// `Type=notify`. `None` if systemd has provided no socket.
 pub fn notify_socket() -> Option<OsString> {
     std::env::var_os("NOTIFY_SOCKET")
 }
 
-/// Tells systemd that the start has succeeded.
+/// Tells systemd that the server has started. Does nothing if there is no notification socket.
 pub(crate) fn notify_ready() {
     let Some(path) = notify_socket() else { return };
+
+    // A leading `@` stands for Linux's abstract namespace, whose sockets are not files.
     let address = match path.as_encoded_bytes().strip_prefix(b"@") {
         Some(name) => SocketAddr::from_abstract_name(name),
         None => SocketAddr::from_pathname(&path),
@@ -48,7 +56,8 @@ fn is_stderr_the_journal() -> bool {
     std::env::var("JOURNAL_STREAM") == Ok(stream)
 }
 
-/// The priority to write before a log line. It is empty unless standard error goes to the journal.
+/// The priority prefix to write before a log line, chosen by the line's first word that is in
+/// [`PRIORITIES`]. It is empty if there is no such word, or if standard error is not the journal.
 pub(crate) fn priority_prefix(line: &[u8]) -> &'static str {
     static IS_JOURNAL: LazyLock<bool> = LazyLock::new(is_stderr_the_journal);
     if !*IS_JOURNAL {
