@@ -1,9 +1,20 @@
-//! Cluster administration commands: claiming ownership, invitations, listing users and suspending
-//! them.
+//! Executes the slash commands that concern the whole cluster.
+//!
+//! - `/own LINK` makes the user the cluster's owner, and `/accept LINK` accepts an invitation. A
+//!   link with which the front end was started is redeemed in the same way.
+//! - `/link` creates an invitation.
+//! - `/people` and `/people rooms` show the *census*: the server's list of all users or rooms.
+//! - `/suspend` suspends a user, and [`set_cluster_role`] changes a user's role.
+//!
+//! Each command sends a request, whose result is later shown as a note in the conversation `conv`.
+//! With the purpose `RequestPurpose::Done(text)`, the note is `text` if the request succeeds.
+//!
+//! Roles in the cluster reuse the ranks of a room. The founder is the cluster's owner, and a
+//! moderator (`Rank::Op`) is a user who may invite others.
 
 use chatty_protocol::client::ClientRequest;
 use chatty_protocol::event::Rank;
-use chatty_protocol::features::account::reset::split_link;
+use chatty_protocol::features::account::reset::split_link as split_reset_link;
 use chatty_protocol::features::admin::appoint::Appoint;
 use chatty_protocol::features::admin::census::GetCensus;
 use chatty_protocol::features::admin::owner::ClaimOwnership;
@@ -26,63 +37,67 @@ use crate::session::Session;
 use crate::tr;
 
 impl Account {
-    /// Redeems the startup link, once a server has accepted this account.
-    pub(super) fn open_link(&mut self, conv: ConversationId, session: &mut Session) {
-        match self.link.take() {
-            Some((LinkPurpose::Own, secret)) => own(conv, secret, session),
+    /// Redeems the link with which the front end was started, if there is one. Call this once a
+    /// server has accepted the account.
+    pub(super) fn redeem_startup_link(&mut self, conv: ConversationId, session: &mut Session) {
+        match self.startup_link.take() {
+            Some((LinkPurpose::Own, secret)) => claim_ownership(conv, secret, session),
             Some((LinkPurpose::Join, secret)) => accept(conv, secret, session),
             None => {}
         }
     }
 
-    /// Executes a command about the cluster.
+    /// Executes a command about the cluster, which was typed in `conv`. Other input is ignored.
     pub(crate) fn execute_for_cluster(
         &mut self,
-        active: ConversationId,
+        conv: ConversationId,
         input: ParsedInput,
         conversations: &mut Conversations,
         session: &mut Session,
     ) {
-        let done = match input {
-            ParsedInput::Own(link) => {
-                secret_of(&link, LinkPurpose::Own).map(|secret| own(active, secret, session))
-            }
-            ParsedInput::Accept(word) if word == CONFIRMATION => {
-                self.claim.confirm(active, session)
-            }
+        let started = match input {
+            ParsedInput::Own(link) => secret_of(&link, LinkPurpose::Own)
+                .map(|secret| claim_ownership(conv, secret, session)),
+            // `/accept yes` claims the imported identity that an invitation has offered.
+            ParsedInput::Accept(word) if word == CONFIRMATION => self.claim.confirm(conv, session),
             ParsedInput::Accept(link) => {
-                secret_of(&link, LinkPurpose::Join).map(|secret| accept(active, secret, session))
+                secret_of(&link, LinkPurpose::Join).map(|secret| accept(conv, secret, session))
             }
-            ParsedInput::Link(people) => {
-                let room = match active {
+            ParsedInput::Link(user_count) => {
+                let room = match conv {
                     ConversationId::Room(room) => Some(room),
                     ConversationId::Person(_) => None,
                 };
-                invite(active, room, people.as_deref(), session)
+                create_invitation(conv, room, user_count.as_deref(), session)
             }
-            ParsedInput::ClusterLink(people) => invite(active, None, people.as_deref(), session),
+            ParsedInput::ClusterLink(user_count) => {
+                create_invitation(conv, None, user_count.as_deref(), session)
+            }
             ParsedInput::ClusterRooms => {
-                self.scan_cluster_rooms(active, ClusterRoomAction::List, session);
+                self.scan_cluster_rooms(conv, ClusterRoomAction::List, session);
                 Ok(())
             }
             ParsedInput::ClusterUsers => {
-                let first = GetCensus::People(AccountId::new(0));
-                session.request_feature(active, RequestPurpose::ClusterUsers, &first);
+                // A census lists the users after the given ID, so 0 starts at the beginning.
+                let first_page = GetCensus::People(AccountId::new(0));
+                session.request_feature(conv, RequestPurpose::ClusterUsers, &first_page);
                 Ok(())
             }
             ParsedInput::Suspend(nick, reason) => {
+                // `Who` with `@nick` in place of a room looks up that user. The handler of the
+                // response then calls `suspend`.
                 let request = ClientRequest::Who { room: format!("@{nick}") };
-                session.request(active, RequestPurpose::Suspend(reason), request);
+                session.request(conv, RequestPurpose::Suspend(reason), request);
                 Ok(())
             }
             _ => Ok(()),
         };
-        if let Err(cause) = done {
-            conversations.show_note(active, EntryKind::Error, cause, session);
+        if let Err(message) = started {
+            conversations.show_note(conv, EntryKind::Error, message, session);
         }
     }
 
-    /// Shows the cluster's users.
+    /// Shows the cluster's users, once the census for `/people` has arrived.
     pub(crate) fn show_cluster_users(
         &self,
         conv: ConversationId,
@@ -98,12 +113,14 @@ impl Account {
         );
     }
 
+    /// Remembers the link with which the front end was started, until it can be redeemed.
     pub(crate) fn set_link(&mut self, purpose: LinkPurpose, secret: Secret) {
-        self.link = Some((purpose, secret));
+        self.startup_link = Some((purpose, secret));
     }
 }
 
-fn own(conv: ConversationId, secret: Secret, session: &mut Session) {
+/// Makes the user the cluster's owner, with the secret of an owner's link.
+fn claim_ownership(conv: ConversationId, secret: Secret, session: &mut Session) {
     let text = tr!(
         "view-you-are-owner",
         "You now own this cluster. /people lists its users, and /link creates an invitation."
@@ -111,20 +128,23 @@ fn own(conv: ConversationId, secret: Secret, session: &mut Session) {
     session.request_feature(conv, RequestPurpose::Done(text), &ClaimOwnership { secret });
 }
 
-/// Creates an invitation to a room, or to the cluster only.
-fn invite(
-    active: ConversationId,
+/// Creates an invitation to `room`, or only to the cluster if that is `None`. `typed_count` is how
+/// many users it admits, by default one. Returns an error message if that is not a number.
+fn create_invitation(
+    conv: ConversationId,
     room: Option<RoomId>,
-    people: Option<&str>,
+    typed_count: Option<&str>,
     session: &mut Session,
 ) -> Result<(), String> {
-    let people: u32 = people.unwrap_or("1").parse().map_err(|_| {
+    let user_count: u32 = typed_count.unwrap_or("1").parse().map_err(|_| {
         tr!("view-link-needs-number", "Enter a number of people, for example /link 4")
     })?;
-    session.request_feature(active, RequestPurpose::Links, &new_invitation(room, people, session));
+    let request = new_invitation(room, user_count, session);
+    session.request_feature(conv, RequestPurpose::Links, &request);
     Ok(())
 }
 
+/// Suspends a user until someone lifts the suspension.
 pub(crate) fn suspend(
     conv: ConversationId,
     person: &Participant,
@@ -137,7 +157,7 @@ pub(crate) fn suspend(
     session.request_feature(conv, RequestPurpose::Done(text), &suspend);
 }
 
-/// Sets a user's cluster role.
+/// Sets a user's role in the cluster, which is their rank in a special room that stands for it.
 pub(super) fn set_cluster_role(
     conv: ConversationId,
     person: &Participant,
@@ -158,16 +178,16 @@ pub(super) fn set_cluster_role(
     session.request_feature(conv, RequestPurpose::Done(text), &appoint);
 }
 
-/// The secret of a link with this purpose. A bare secret is also accepted, because the web app has
-/// no more of the link.
+/// Extracts the secret from a link, or returns an error message if the text is not a link for the
+/// `wanted` purpose. A bare secret is accepted too, because the web app passes only that part.
 fn secret_of(link: &str, wanted: LinkPurpose) -> Result<Secret, String> {
     match parts(link) {
-        Some((_, purpose, secret)) if purpose == wanted => Ok(secret),
+        Some((_base_url, purpose, secret)) if purpose == wanted => Ok(secret),
         Some((_, LinkPurpose::Own, _)) => {
             Err(tr!("view-link-is-for-owner", "This is an owner's link. Use /own LINK."))
         }
         Some(_) => Err(tr!("view-link-is-invitation", "This is an invitation. Use /accept LINK.")),
-        None if split_link(link).is_some() => Err(tr!(
+        None if split_reset_link(link).is_some() => Err(tr!(
             "view-link-is-reset",
             "This link resets a password. Open it in a browser, or with `chatty accept`."
         )),
@@ -178,17 +198,22 @@ fn secret_of(link: &str, wanted: LinkPurpose) -> Result<Secret, String> {
     }
 }
 
-/// Lists online users first, then registered ones before all guests, each by name.
-fn describe_users(people: &[UserSummary]) -> String {
-    let mut people: Vec<&UserSummary> = people.iter().collect();
-    people.sort_by_cached_key(|one| {
-        (one.presence != Presence::Online, !one.is_registered, one.nick.to_lowercase())
+/// Lists users, one on each line. Those who are online come first. Among the online users and among
+/// the others, registered users precede guests. Ties are sorted by nickname.
+fn describe_users(users: &[UserSummary]) -> String {
+    let mut sorted: Vec<&UserSummary> = users.iter().collect();
+    sorted.sort_by_cached_key(|user| {
+        // `false` sorts before `true`.
+        let is_offline = user.presence != Presence::Online;
+        let is_guest = !user.is_registered;
+        (is_offline, is_guest, user.nick.to_lowercase())
     });
-    listed(people.iter().map(|one| describe_user(one)), people.len())
+    listed(sorted.iter().map(|user| describe_user(user)), sorted.len())
 }
 
+/// Formats a user's line in the list, such as `ann (owner), here`.
 fn describe_user(user: &UserSummary) -> String {
-    let seen = if user.presence == Presence::Online {
+    let presence = if user.presence == Presence::Online {
         tr!("view-online", "here")
     } else {
         tr!("view-away", "away")
@@ -204,18 +229,18 @@ fn describe_user(user: &UserSummary) -> String {
     } else {
         String::new()
     };
-    format!("  {}{role}, {seen}{suspended}", user.nick)
+    format!("  {}{role}, {presence}{suspended}", user.nick)
 }
 
 #[cfg(test)]
 mod tests {
-    use chatty_protocol::features::admin::census::{Kind as Account, Resident, Seen};
+    use chatty_protocol::features::admin::census::{Kind, Resident, Seen};
 
     use super::*;
 
     #[test]
     fn online_and_registered_users_precede_guests() {
-        let one = |nick: &str, kind, seen| {
+        let user = |nick: &str, kind, seen| {
             let account = AccountId::new(1);
             let nick = nick.into();
             let rank = Rank::Member;
@@ -229,22 +254,22 @@ mod tests {
                 suspended: None,
             })
         };
-        let guest = Account::Guest;
+        let guest = Kind::Guest;
         let away = Seen::Unknown;
-        let mut all = vec![one("guest", guest, away); 300];
-        all.extend([one("cid", Account::Registered, away), one("bob", guest, Seen::Now)]);
-        let text = describe_users(&all);
+        let mut users = vec![user("guest", guest, away); 300];
+        users.extend([user("cid", Kind::Registered, away), user("bob", guest, Seen::Now)]);
+        let text = describe_users(&users);
         assert!(text.starts_with("  bob, here\n  cid, away\n  guest, away\n"), "{text}");
     }
 
     #[test]
     fn secret_is_extracted_only_from_matching_link() {
         let secret = Secret::of(b"tea");
-        let page = format!("https://chat.example.org/#join/{}", secret.reveal());
-        assert_eq!(secret_of(&page, LinkPurpose::Join), Ok(secret.clone()));
+        let invitation = format!("https://chat.example.org/#join/{}", secret.reveal());
+        assert_eq!(secret_of(&invitation, LinkPurpose::Join), Ok(secret.clone()));
         assert_eq!(secret_of(secret.reveal(), LinkPurpose::Join), Ok(secret));
-        let other = secret_of(&page, LinkPurpose::Own);
-        assert_eq!(other, Err("This is an invitation. Use /accept LINK.".into()));
+        let wrong_purpose = secret_of(&invitation, LinkPurpose::Own);
+        assert_eq!(wrong_purpose, Err("This is an invitation. Use /accept LINK.".into()));
         assert!(secret_of("https://chat.example.org/", LinkPurpose::Join).is_err());
     }
 }

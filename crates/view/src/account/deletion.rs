@@ -1,4 +1,9 @@
-//! `/delete-account`: deletes the user's own account, or as the owner someone else's.
+//! The command `/delete-account [NICK] [--messages]`, which deletes the user's own account. The
+//! owner can give a nickname to delete someone else's.
+//!
+//! A [`Deletion`] is the parsed command. This module parses it, words the texts that are shown
+//! before and after the deletion, and sends the request. The `chatty` program's own command for
+//! deleting an account uses the same texts.
 
 use chatty_protocol::features::account::delete::DeleteAccount;
 use chatty_protocol::id::AccountId;
@@ -12,14 +17,16 @@ use crate::session::Session;
 use crate::tr;
 
 impl Deletion {
-    /// Creates a request.
+    /// Describes the deletion of the account with this nickname, or of the user's own if `nick` is
+    /// `None`. `messages` says whether the account's messages are deleted too.
     pub const fn new(nick: Option<String>, messages: bool) -> Self {
         Self { nick, messages }
     }
 
-    /// Parses the command's arguments, or returns an error message.
+    /// Parses the command's arguments, or returns an error message. `command` is the command's
+    /// name, for use in that message.
     pub(crate) fn parse(command: &str, arguments: &str) -> Result<Self, String> {
-        let mut deletion = Self::new(None, false);
+        let mut deletion = Self { nick: None, messages: false };
         for word in arguments.split_whitespace() {
             if word == "--messages" {
                 deletion.messages = true;
@@ -35,7 +42,8 @@ impl Deletion {
         Ok(deletion)
     }
 
-    /// What it will do, for the confirmation.
+    /// A sentence without a full stop that says what will be deleted. It is shown when the user is
+    /// asked to confirm.
     pub fn effect(&self) -> String {
         match (&self.nick, self.messages) {
             (None, true) => tr!(
@@ -58,7 +66,7 @@ impl Deletion {
         }
     }
 
-    /// What it has done.
+    /// A sentence that says what has been deleted. It is shown once the deletion has succeeded.
     pub fn result(&self) -> String {
         match (&self.nick, self.messages) {
             (None, true) => tr!(
@@ -76,7 +84,8 @@ impl Deletion {
     }
 }
 
-/// Sends the request. `account` is `None` for the user's own.
+/// Sends the request for a deletion, and has the result shown in `conversation`. `account` is the
+/// account that the caller has looked up for the deletion's nickname, or `None` for the user's own.
 pub(super) fn delete(
     conversation: ConversationId,
     deletion: &Deletion,
@@ -91,7 +100,7 @@ pub(super) fn delete(
     session.request_feature(conversation, RequestPurpose::Done(deletion.result()), &request);
 }
 
-/// The error while no server has said which account is the user's own.
+/// The error message for a user who deletes their own account before a server has identified it.
 pub(super) fn not_connected() -> String {
     tr!("view-not-connected", "You are not connected yet. Try again in a moment.")
 }

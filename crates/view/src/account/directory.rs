@@ -1,4 +1,9 @@
-//! Browsing the room directory, and creating rooms from a form.
+//! Loads the room directory, and creates rooms from the front end's form.
+//!
+//! The *directory* lists the rooms that the user can find, whether or not they have joined them.
+//! Before that list, the server sends *marks*, which say which of the rooms are archived and which
+//! are restricted. A *restricted* room is private, is hidden from the directory, or needs a
+//! password. Only a room with neither mark can be a *default room*, which every new user joins.
 
 use std::collections::BTreeSet;
 
@@ -21,6 +26,7 @@ use crate::tr;
 use crate::translation::translate;
 
 impl Account {
+    /// Requests the directory, including the archived rooms.
     pub(super) fn load_directory(&mut self, session: &mut Session) {
         self.state.directory.status = RequestStatus::Pending;
         session.request_feature(
@@ -30,26 +36,32 @@ impl Account {
         );
     }
 
+    /// Creates a room with the name that the user has typed in the form, or shows why it can't.
     pub(super) fn create_room(
         &mut self,
-        typed: &str,
+        typed_name: &str,
         is_private: bool,
         composer: &Composer,
         conversations: &Conversations,
         session: &mut Session,
     ) {
-        let name = composed(typed.trim().trim_start_matches('#'));
+        // `composed` normalises the name to Unicode's NFC.
+        let name = composed(typed_name.trim().trim_start_matches('#'));
         if let Err(reason) = check_new_name(&name, conversations) {
             self.state.status = RequestStatus::Failed(reason);
             return;
         }
 
         self.state.status = RequestStatus::Pending;
+
+        // The view opens the new room only if the active conversation and its draft are still these
+        // when the response arrives.
         let origin = (conversations.active_id(), composer.draft(conversations).to_owned());
         let purpose = RequestPurpose::CreateRoom(NewRoom { name: name.clone(), origin });
+
         if is_private {
-            // A private room is created as a named group. Unlike a room that is made private
-            // afterwards, a group is never public, not even briefly.
+            // A private room is created as a named group conversation with nobody else in it.
+            // Unlike a room that is made private afterwards, a group is never briefly public.
             session.request_feature(
                 NO_CONVERSATION,
                 purpose,
@@ -60,6 +72,7 @@ impl Account {
         }
     }
 
+    /// Shows in the form why a room could not be created. `reason` is the server's code, if any.
     pub(crate) fn on_room_refused(
         &mut self,
         room: &NewRoom,
@@ -72,42 +85,48 @@ impl Account {
         });
     }
 
+    /// Empties the directory, because the user may no longer see the rooms that it lists.
     pub(crate) fn forget_directory(&mut self) {
         self.state.directory.rooms.clear();
     }
 
-    /// Collects which rooms are archived or restricted, until [`Self::on_directory`] applies that.
+    /// Collects the marks until the list of rooms arrives in [`Self::on_directory`].
     pub(crate) fn on_directory_marks(&mut self, marks: DirectoryMarks) {
         self.directory_marks.archived.extend(marks.archived);
         self.directory_marks.restricted.extend(marks.restricted);
     }
 
+    /// Records in the directory that exactly these rooms are the default rooms.
     pub(crate) fn mark_default_rooms(&mut self, defaults: &[RoomId]) {
         for room in &mut self.state.directory.rooms {
             room.is_default = defaults.contains(&room.id);
         }
     }
 
+    /// Replaces the directory with these rooms, and applies the marks that came before them.
     pub(crate) fn on_directory(&mut self, rooms: Vec<RoomInfo>) {
         let marks = std::mem::take(&mut self.directory_marks);
         let archived = BTreeSet::from_iter(marks.archived);
         let restricted = BTreeSet::from_iter(marks.restricted);
 
-        let marked = |room: RoomInfo| DirectoryRoom {
+        let with_marks = |room: RoomInfo| DirectoryRoom {
             is_archived: archived.contains(&room.id),
             can_be_default: !archived.contains(&room.id) && !restricted.contains(&room.id),
             ..room.into()
         };
-        let rooms = rooms.into_iter().map(marked).collect();
+        let rooms = rooms.into_iter().map(with_marks).collect();
         self.state.directory = Directory { rooms, status: RequestStatus::Done };
     }
 
+    /// Shows why the directory could not be loaded, and discards the marks collected for it.
     pub(crate) fn on_directory_failed(&mut self, failure: &Failure) {
         self.directory_marks = DirectoryMarks::default();
         self.state.directory.status = RequestStatus::Failed(translate(&failure));
     }
 }
 
+/// Checks that a new room's name is valid, and that none of the user's own rooms has it. The error
+/// is a message for the user.
 fn check_new_name(name: &str, conversations: &Conversations) -> Result<(), String> {
     let words: Vec<&str> = name.split_whitespace().collect();
     match words.len() {
@@ -122,14 +141,12 @@ fn check_new_name(name: &str, conversations: &Conversations) -> Result<(), Strin
         }
     }
 
-    // This must be checked here: if a room's founder asks to create it again, the server takes that
-    // for a retry and reports success.
-    let known = conversations.get(&conversations.room_named(name));
-    if known.is_some_and(|known| known.listed_at.is_some()) {
-        Err(name_taken(name))
-    } else {
-        Ok(())
-    }
+    // The server can't be relied on to refuse a duplicate: if a room's founder asks to create it
+    // again, the server takes that for a retry and reports success. `listed_at` is set if a server
+    // has included the room in the user's conversation list.
+    let same_name = conversations.get(&conversations.room_named(name));
+    let is_taken = same_name.is_some_and(|room| room.listed_at.is_some());
+    if is_taken { Err(name_taken(name)) } else { Ok(()) }
 }
 
 fn name_taken(name: &str) -> String {
