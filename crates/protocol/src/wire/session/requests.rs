@@ -149,7 +149,7 @@ wire! {
         /// - Response: None
         18 => Unattended(Plain),
         /// Any request added after the first release, identified by its number.
-        /// - Response: `Done`, `Page`, `Rooms` or `RoomOpened`, plus a `RawUpdate` for any data
+        /// - Response: `Done`, `Page`, `Rooms` or `RoomOpened`, plus a `Fact` for any data
         ///   that it requests
         /// - Cost: 1 to 80. A group costs 40, plus 20 per member.
         19 => Feature(RawRequest),
