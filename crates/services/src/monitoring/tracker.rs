@@ -1,4 +1,8 @@
-//! Holds conditions back until they have outlasted their grace period.
+//! Decides which conditions the monitor reports as problems.
+//!
+//! A *condition* is something that is wrong at the moment of a check. It becomes a *problem* once
+//! it has held at every check for its grace period. For example, a peer may be unreachable for a
+//! few seconds while it restarts, and nobody needs to know.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,27 +13,35 @@ use chatty_core::types::problem::Problem;
 use super::code::Code;
 use super::conditions::Condition;
 
-/// The uptime at which each current condition was first seen.
+/// Remembers since when each current condition has held.
 #[derive(Default)]
-pub(super) struct Tracker(BTreeMap<(Code, ServerName), Duration>);
+pub(super) struct Tracker {
+    /// This server's uptime when each condition began. A condition is identified by its kind and by
+    /// the affected server.
+    began_at: BTreeMap<(Code, ServerName), Duration>,
+}
 
 impl Tracker {
-    /// Takes the conditions that hold now, and returns the problems among them, most urgent first.
+    /// Records the conditions that hold now, and forgets all others. Returns the problems among
+    /// them, most urgent first.
     pub(super) fn update(
         &mut self,
         uptime: Duration,
         mut conditions: Vec<Condition>,
     ) -> Vec<Problem> {
+        // The codes are declared in order of urgency.
         conditions.sort_by_key(|condition| condition.code);
-        let before = std::mem::take(&mut self.0);
+
+        let previous = std::mem::take(&mut self.began_at);
         let mut problems = Vec::new();
         for Condition { code, server, grace, summary, action } in conditions {
             let key = (code, server);
-            let since = before.get(&key).copied().unwrap_or(uptime);
-            if uptime.saturating_sub(since) >= grace {
-                problems.push(Problem::new(code.as_str(), key.1.as_str(), &summary, &action));
+            let began_at = previous.get(&key).copied().unwrap_or(uptime);
+            if uptime.saturating_sub(began_at) >= grace {
+                let (_, server) = &key;
+                problems.push(Problem::new(code.as_str(), server.as_str(), &summary, &action));
             }
-            self.0.insert(key, since);
+            self.began_at.insert(key, began_at);
         }
         problems
     }

@@ -1,14 +1,32 @@
-//! The conditions about backups, and about what is left to do after the cluster's keys were
+//! Finds the conditions about backups, and about what is left to do after the cluster's keys were
 //! replaced because a server was stolen.
+//!
+//! A *condition* is something that is wrong, with a summary and an action for the operator.
+//! [`Search`] collects this server's conditions for the monitor, which reports each as a problem
+//! once it has outlasted its `grace` period.
+//!
+//! A condition concerns this server, unless `about` names another. If it concerns the whole
+//! cluster, every server names the alphabetically first one, so that their reports are merged.
 
 use super::{Code, Host, PeerProblem, RESTART_GRACE, Search, how_to_join};
 use crate::lineage::HOW_TO_REPLACE_SECRET;
 
 impl Search<'_> {
+    /// Adds the conditions about scheduled backups and their off-site copies.
     pub(super) fn backups(&mut self, host: &Host) {
+        self.own_backups(host);
+
+        // `may_be_away` means that this server is at a site without a vote. Nobody there can act on
+        // the conditions of the whole cluster.
+        if !self.server.may_be_away {
+            self.cluster_backups(host);
+        }
+    }
+
+    /// Adds the conditions about this server's backups, and about others in its backup folder.
+    fn own_backups(&mut self, host: &Host) {
         let me = self.me;
         let status = &host.backups;
-        let first = self.first_server();
 
         if status.is_overdue {
             let action = "Its log has the reason. Check that the folder in `backup.folder` exists there, is writable and has space.";
@@ -27,6 +45,8 @@ impl Search<'_> {
             self.add(Code::OffsiteFailing, summary, "Its log has the reason.");
         }
 
+        // Orphans are backups that no server will ever delete, such as those of a removed server.
+        // Each entry is the start of their file names.
         if !status.orphans.is_empty() {
             let patterns: Vec<_> =
                 status.orphans.iter().map(|prefix| format!("{prefix}*")).collect();
@@ -34,7 +54,8 @@ impl Search<'_> {
             let action = "They are from a former server, from before a recovery, or from a restored copy. Stop any such copy. Once there are no problems, delete those that you no longer need.";
             let summary =
                 format!("Nobody rotates these backups in the `backup.folder` of {me}: {names}");
-            self.add(Code::BackupsNotRotated, summary, action).about(first);
+            let first_server = self.first_server();
+            self.add(Code::BackupsNotRotated, summary, action).about(first_server);
         }
 
         if host.lacks_backup_folder && self.server.peers.is_empty() {
@@ -42,11 +63,11 @@ impl Search<'_> {
             let summary = format!("{me} is the only server, and has no scheduled backups.");
             self.add(Code::NoBackups, summary, action);
         }
+    }
 
-        // The rest concerns the whole cluster. Nobody at a site without a vote can act on it.
-        if self.server.may_be_away {
-            return;
-        }
+    /// Adds the conditions about the backups of the cluster as a whole.
+    fn cluster_backups(&mut self, host: &Host) {
+        let first_server = self.first_server();
 
         if host.lacks_offsite_copy {
             let action = if host.lacks_backup_folder {
@@ -55,20 +76,24 @@ impl Search<'_> {
                 "Set `[backup] command` in the server.toml of a server at the main site, or CHATTY_BACKUP_COMMAND. If it is set, read that server's log."
             };
             let summary = format!(
-                "Neither {first} nor another server has made a recent off-site copy of a backup."
+                "Neither {first_server} nor another server has made a recent off-site copy of a backup."
             );
-            self.add(Code::OffsiteOverdue, summary, action).about(first).grace = RESTART_GRACE;
+            self.add(Code::OffsiteOverdue, summary, action).about(first_server).grace =
+                RESTART_GRACE;
         }
 
-        if status.withholds_keys {
+        // Once the keys are replaced, backups omit them until the operator asks for them again.
+        if host.backups.withholds_keys {
             let action = "Once the stolen machine can't read the backups or their copies, run `chatty-server config set backup.with_keys yes`.";
             let summary = format!(
-                "The scheduled backups of {first} and any other servers lack the new keys."
+                "The scheduled backups of {first_server} and any other servers lack the new keys."
             );
-            self.add(Code::BackupKeysWithheld, summary, action).about(first);
+            self.add(Code::BackupKeysWithheld, summary, action).about(first_server);
         }
     }
 
+    /// Adds the conditions about servers that still have the keys or the secret from before a
+    /// theft. The secret is the value of `CHATTY_SECRET`, with which new servers join.
     pub(super) fn theft(&mut self, host: &Host) {
         let me = self.me;
         if host.peer_problem == Some(PeerProblem::RetiredSecret) {

@@ -1,22 +1,31 @@
-//! The conditions about paging, which notifies whoever is on call of an alert from a webhook.
-//! Whenever an alert would wake nobody, at least one of these conditions holds.
+//! Finds the conditions about paging. A paging webhook receives alerts from another system, and
+//! notifies the user group that is on call. Whenever an alert would wake nobody, at least one of
+//! these conditions holds.
+//!
+//! A *condition* is something that is wrong, with a summary and an action for the operator.
+//! [`Search`] collects this server's conditions for the monitor, which reports each as a problem
+//! once it has outlasted its `grace` period.
 
 use std::time::Duration;
 
 use super::{Code, Host, Search};
 
-/// Enough for someone whose server has died to connect to another.
+/// How long nobody on call may be reachable before that is a problem. It is enough for a user whose
+/// server has died to connect to another.
 const RECONNECTION_GRACE: Duration = Duration::from_secs(10);
 
 impl Search<'_> {
+    /// Adds the conditions about paging webhooks and their alerts.
     pub(super) fn paging(&mut self, host: &Host) {
-        let first = self.first_server();
+        // These conditions concern the whole cluster. Every server names the alphabetically first
+        // one as the affected server, so that their reports are merged.
+        let first_server = self.first_server();
 
         if host.paging.reaches_nobody {
             let summary =
                 "A webhook pages a group in which nobody can be reached, and no fallback helps.";
             let action = "Run `chatty paging status` as an administrator, which says why.";
-            self.add(Code::NobodyOnCall, summary.into(), action).about(first).grace =
+            self.add(Code::NobodyOnCall, summary.into(), action).about(first_server).grace =
                 RECONNECTION_GRACE;
         }
 
@@ -24,13 +33,13 @@ impl Search<'_> {
             let summary =
                 "A paging webhook is paused, has lost its room or its group, or predates the keys.";
             let action = "Run `chatty paging status` as an administrator. Create a new webhook, and run `chatty paging revoke ID`.";
-            self.add(Code::PagingBroken, summary.into(), action).about(first);
+            self.add(Code::PagingBroken, summary.into(), action).about(first_server);
         }
 
         if host.paging.has_unacknowledged {
             let summary = "Nobody has acknowledged an alert for 30 minutes.";
             let action = "Run `chatty paging status` to find its room, and acknowledge it.";
-            self.add(Code::AlertUnacknowledged, summary.into(), action).about(first);
+            self.add(Code::AlertUnacknowledged, summary.into(), action).about(first_server);
         }
     }
 }
