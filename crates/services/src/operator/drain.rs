@@ -1,8 +1,12 @@
 //! Drains a server, so that it can stop without losing anything.
 //!
-//! Its clients move away, all local data reaches the disk of every linked server and of a majority
-//! of voters, and then the server stops. If the operator's connection closes first, the drain is
-//! cancelled and the server accepts clients again.
+//! In a *drain*, the server moves its clients away, and waits until its events and files are on the
+//! disks of every linked server and of a majority of the voters. The replica does that work. This
+//! module starts it, polls its [`DrainStatus`], and stops the server at the end.
+//!
+//! [`drain`] executes the operator's command, and reports the progress to them. If they disconnect,
+//! the drain is cancelled and the server accepts clients again. [`stop_after_drain`] is used when a
+//! signal asks the server to stop. It only logs, and always stops the server.
 
 use std::time::{Duration, Instant};
 
@@ -16,12 +20,12 @@ use crate::control::{OnTimeout, Reply};
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Cancels the drain on drop, unless the server is about to stop.
-struct Draining<'a> {
+struct DrainGuard<'a> {
     inbox: &'a InboxSender,
     is_stopping: bool,
 }
 
-impl Drop for Draining<'_> {
+impl Drop for DrainGuard<'_> {
     fn drop(&mut self) {
         if !self.is_stopping {
             tracing::warn!("drain cancelled: accepting clients again");
@@ -30,9 +34,10 @@ impl Drop for Draining<'_> {
     }
 }
 
-/// Drains the server, reporting progress to the operator.
+/// Drains and stops the server, and reports the progress to the operator. If the drain takes longer
+/// than `limit`, `on_timeout` decides whether the server stops anyway or keeps running.
 pub(super) async fn drain(
-    link: &mut ControlConnection,
+    connection: &mut ControlConnection,
     inbox: &InboxSender,
     limit: Duration,
     on_timeout: OnTimeout,
@@ -41,44 +46,47 @@ pub(super) async fn drain(
     tracing::info!("draining");
     inbox.send(InboxEvent::Request(ReplicaRequest::Drain));
 
-    let mut draining = Draining { inbox, is_stopping: false };
+    let mut guard = DrainGuard { inbox, is_stopping: false };
     let mut last_reported = String::new();
     loop {
-        let Some(state) = inbox.request(|replica, _| replica.drain()).await else {
-            return link.reply(&Reply::Error("the server is stopping".into())).await;
+        // `Replica::drain` only reports the status.
+        let Some(status) = inbox.request(|replica, _| replica.drain()).await else {
+            return connection.reply(&Reply::Error("the server is stopping".into())).await;
         };
-        if state.is_done() {
-            draining.is_stopping = true;
+        if status.is_done() {
+            guard.is_stopping = true;
             inbox.send(InboxEvent::Stop);
-            return link.reply(&Reply::Done(describe_done(&state))).await;
+            return connection.reply(&Reply::Done(describe_done(&status))).await;
         }
 
-        let left = describe_pending(&state);
+        let pending = describe_pending(&status);
         if began.elapsed() >= limit {
-            let what = format!("not drained in {} s: {left}", limit.as_secs_f64());
+            let report = format!("not drained in {} s: {pending}", limit.as_secs_f64());
             if on_timeout == OnTimeout::Stop {
-                draining.is_stopping = true;
-                tracing::warn!("{what}; stopping anyway");
+                guard.is_stopping = true;
+                tracing::warn!("{report}; stopping anyway");
                 inbox.send(InboxEvent::Stop);
-                return link.reply(&Reply::Done(what)).await;
+                return connection.reply(&Reply::Done(report)).await;
             }
 
-            drop(draining);
+            // Cancel the drain before the reply says so.
+            drop(guard);
             let reason = format!(
-                "{what}; the server keeps running and accepts clients again (--force stops it anyway)"
+                "{report}; the server keeps running and accepts clients again (--force stops it anyway)"
             );
-            return link.reply(&Reply::Error(reason)).await;
+            return connection.reply(&Reply::Error(reason)).await;
         }
 
-        if left != last_reported {
-            link.reply(&Reply::Progress(left.clone())).await?;
-            tracing::info!("draining: {left}");
-            last_reported = left;
+        if pending != last_reported {
+            connection.reply(&Reply::Progress(pending.clone())).await?;
+            tracing::info!("draining: {pending}");
+            last_reported = pending;
         }
 
         tokio::select! {
             () = tokio::time::sleep(POLL_INTERVAL) => {}
-            () = link.closed() => return Ok(()),
+            // Returning drops the guard, which cancels the drain.
+            () = connection.closed() => return Ok(()),
         }
     }
 }
@@ -89,13 +97,13 @@ pub(crate) async fn stop_after_drain(inbox: InboxSender, limit: Duration) {
     if !limit.is_zero() {
         let began = Instant::now();
         inbox.send(InboxEvent::Request(ReplicaRequest::Drain));
-        while let Some(state) = inbox.request(|replica, _| replica.drain()).await {
-            if state.is_done() {
-                tracing::info!("drained: {}", describe_done(&state));
+        while let Some(status) = inbox.request(|replica, _| replica.drain()).await {
+            if status.is_done() {
+                tracing::info!("drained: {}", describe_done(&status));
                 break;
             }
             if began.elapsed() >= limit {
-                tracing::warn!("not drained: {}; stopping anyway", describe_pending(&state));
+                tracing::warn!("not drained: {}; stopping anyway", describe_pending(&status));
                 break;
             }
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -104,49 +112,56 @@ pub(crate) async fn stop_after_drain(inbox: InboxSender, limit: Duration) {
     inbox.send(InboxEvent::Stop);
 }
 
-fn describe_pending(state: &DrainStatus) -> String {
+/// Lists what a drain is still waiting for.
+fn describe_pending(status: &DrainStatus) -> String {
     let mut parts = Vec::new();
-    match state.sessions {
+    match status.sessions {
         0 => {}
         1 => parts.push("1 client is still connected".to_owned()),
         sessions => parts.push(format!("{sessions} clients are still connected")),
     }
 
-    let kinds = [
-        ("event", &state.missing, state.not_replicated),
-        ("file", &state.missing_files, state.files_not_replicated),
-    ];
-
-    for (kind, missing, not_replicated) in kinds {
-        let are = |count: u64| match count {
-            1 => format!("1 {kind} is"),
-            _ => format!("{count} {kind}s are"),
-        };
+    // Events and files are described alike. `missing` has a count for each linked server that lacks
+    // some, and `not_replicated` counts those that are not on a majority of the voters' disks.
+    for (noun, missing, not_replicated) in [
+        ("event", &status.missing, status.not_replicated),
+        ("file", &status.missing_files, status.files_not_replicated),
+    ] {
         for (server_name, count) in missing {
-            parts.push(format!("{} not on the disk of {server_name} yet", are(*count)));
+            let subject = count_with_verb(*count, noun);
+            parts.push(format!("{subject} not on the disk of {server_name} yet"));
         }
 
         if not_replicated > 0 {
-            let away = describe_unreachable(state);
-            parts.push(format!(
-                "{} not stored by a majority of voters yet{away}",
-                are(not_replicated)
-            ));
+            let subject = count_with_verb(not_replicated, noun);
+            let unreachable = describe_unreachable(status);
+            parts.push(format!("{subject} not stored by a majority of voters yet{unreachable}"));
         }
     }
     parts.join(", ")
 }
 
-fn describe_done(state: &DrainStatus) -> String {
-    let all = "no clients are left, and all its data is stored by a majority of voters and by every linked server";
-    format!("{all}{}", describe_unreachable(state))
+/// Returns the start of a sentence, such as "1 file is" or "7 files are".
+fn count_with_verb(count: u64, noun: &str) -> String {
+    match count {
+        1 => format!("1 {noun} is"),
+        _ => format!("{count} {noun}s are"),
+    }
 }
 
-fn describe_unreachable(state: &DrainStatus) -> String {
-    if state.unreachable.is_empty() {
+/// Describes a finished drain.
+fn describe_done(status: &DrainStatus) -> String {
+    let summary = "no clients are left, and all its data is stored by a majority of voters and by \
+                   every linked server";
+    format!("{summary}{}", describe_unreachable(status))
+}
+
+/// Returns a suffix such as " (not linked: s3)", or an empty text if all servers are linked.
+fn describe_unreachable(status: &DrainStatus) -> String {
+    if status.unreachable.is_empty() {
         return String::new();
     }
-    let names: Vec<_> = state.unreachable.iter().map(ToString::to_string).collect();
+    let names: Vec<_> = status.unreachable.iter().map(ToString::to_string).collect();
     format!(" (not linked: {})", names.join(", "))
 }
 
@@ -158,7 +173,7 @@ mod tests {
     #[test]
     fn pending_work_is_described() {
         let server_name = |name: &str| ServerName::new(name).unwrap();
-        let state = DrainStatus {
+        let status = DrainStatus {
             sessions: 2,
             missing: vec![(server_name("s2"), 7)],
             not_replicated: 1,
@@ -166,13 +181,13 @@ mod tests {
             files_not_replicated: 2,
             unreachable: vec![server_name("s3")],
         };
-        assert!(!state.is_done());
+        assert!(!status.is_done());
         assert_eq!(
-            describe_pending(&state),
+            describe_pending(&status),
             "2 clients are still connected, 7 events are not on the disk of s2 yet, 1 event is not stored by \
              a majority of voters yet (not linked: s3), 1 file is not on the disk of s2 yet, 2 files are not \
              stored by a majority of voters yet (not linked: s3)"
         );
-        assert!(describe_done(&state).ends_with("every linked server (not linked: s3)"));
+        assert!(describe_done(&status).ends_with("every linked server (not linked: s3)"));
     }
 }

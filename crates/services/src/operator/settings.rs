@@ -1,5 +1,13 @@
 //! The server's side of `chatty-server config`, which lists and changes the settings that apply to
-//! the whole cluster. A stored value is replicated, and overrides each server's `server.toml`.
+//! the whole cluster.
+//!
+//! A setting can have a *stored* value, which is replicated to all servers. It overrides the
+//! *configured* value, which is from each server's `server.toml` or the default. The exception is
+//! the public name, a DNS name for all servers together: it is kept in the roster.
+//!
+//! A change takes two commands. `Preview` says what the change would destroy, so that the operator
+//! can confirm it. `Change` then makes it. The commands for email and single sign-on also store
+//! their settings through [`store`].
 
 use std::time::{Duration, Instant};
 
@@ -20,68 +28,84 @@ use crate::enrolment::changes::{STOPPING, apply, stored_roster};
 use crate::identity::authority;
 use crate::system::hosts::is_private;
 
-/// How long a change has to reach the linked servers.
+/// How long to wait for a change to reach the disks of the linked servers.
 const SPREAD_LIMIT: Duration = Duration::from_secs(10);
+/// How often to check whether it has reached them.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// Shown before the issuer for single sign-on is changed.
+/// Shown before the issuer, which identifies the provider of single sign-on, is changed.
 pub(super) const ISSUER_WARNING: &str = "Accounts belong to their issuer, so their users can no longer log in to them with single sign-on.";
 
-/// Executes a command, and returns its final reply.
+/// Executes a command, and returns its final reply. Progress messages go to `caller`.
 pub(super) async fn execute(
     command: SettingsCommand,
     context: &OperatorContext,
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<String, String> {
-    let mut values =
+    let mut settings =
         context.inbox.request(|replica, _| replica.settings().clone()).await.ok_or(STOPPING)?;
 
-    // Servers need the public name before they have any data, so it is stored in the roster.
+    // Servers need the public name before they have any data, so it is kept in the roster. Add it
+    // to this copy of the settings. A cluster without a roster has no public name.
     let public_name = match stored_roster(&context.inbox).await {
         Ok(stored) => stored.view.roster.public_name.clone(),
         Err(_) => None,
     };
-    values.stored.set(PUBLIC_NAME, public_name);
+    settings.stored.set(PUBLIC_NAME, public_name);
 
-    let (SettingsCommand::Preview(change) | SettingsCommand::Change(change)) = &command else {
-        return list(&values, context);
-    };
-
-    let SettingChange { key, value } = change;
-    let setting = Setting::named(key)?;
-    let value = value.as_deref().map(|value| setting.parse(value)).transpose()?;
-    if let SettingsCommand::Preview(_) = command {
-        if setting == SSO_ISSUER
-            && values.stored.get(setting).is_some_and(|old| Some(old) != value.as_deref())
-        {
-            return Ok(ISSUER_WARNING.into());
+    match command {
+        SettingsCommand::List => list(&settings, context),
+        SettingsCommand::Preview(change) => {
+            let (setting, value) = parse_change(&change)?;
+            preview(setting, value, &settings, context).await
         }
-        return preview(setting, value, context).await;
+        SettingsCommand::Change(change) => make_change(change, settings, context, caller).await,
+    }
+}
+
+/// Returns the setting that a change names, and its validated new value. `None` unsets the setting.
+fn parse_change(change: &SettingChange) -> Result<(Setting, Option<String>), String> {
+    let setting = Setting::named(&change.key)?;
+    let value = change.value.as_deref().map(|value| setting.parse(value)).transpose()?;
+    Ok((setting, value))
+}
+
+/// Checks and makes a change. Returns a line that confirms it, followed by any notes and warnings.
+async fn make_change(
+    change: SettingChange,
+    settings: ClusterSettings,
+    context: &OperatorContext,
+    caller: &mut (impl AsyncWrite + Unpin),
+) -> Result<String, String> {
+    let (setting, value) = parse_change(&change)?;
+    let key = &change.key;
+    let mut notes = vec![describe_change(key, setting, value.as_deref(), &settings)];
+
+    if setting == PUBLIC_NAME {
+        notes.extend(change_public_name(value, &settings, context, caller).await?);
+        return Ok(notes.join("\n"));
     }
 
-    let mut notes = vec![describe_change(key, setting, value.as_deref(), &values)];
+    // A few values need a further check, or a note.
     match (setting, value.as_deref()) {
-        (PUBLIC_NAME, _) => {
-            notes.extend(rename(value, &values, context, caller).await?);
-            return Ok(notes.join("\n"));
-        }
-        (GUESTS, Some("yes")) => notes.extend(values.guests_note),
+        // The note names this server's listeners that refuse guests regardless of the setting.
+        (GUESTS, Some("yes")) => notes.extend(settings.guests_note),
         (BACKUP_FOLDER, Some(folder)) => check_writable(key, folder).await?,
-        (BACKUP_WITH_KEYS, Some("yes"))
-            if !authority::key_file(&context.reloader.config().data).exists() =>
-        {
-            return Err(format!("{key}: {}", BackupError::NoKeys));
+        (BACKUP_WITH_KEYS, Some("yes")) => {
+            if !authority::key_file(&context.reloader.config().data).exists() {
+                return Err(format!("{key}: {}", BackupError::NoKeys));
+            }
+            notes.push("Anyone who gets such a backup can take over the whole cluster.".into());
         }
         (BACKUP_OFFSITE, Some("yes")) => {
             let note = "`chatty health` fails unless a server's `[backup] command` has copied a \
                         recent backup from `backup.folder`.";
             notes.push(note.into());
         }
-        (BACKUP_WITH_KEYS, Some("yes")) => {
-            notes.push("Anyone who gets such a backup can take over the whole cluster.".into())
-        }
         _ => {}
     }
 
+    // `peer.minor` is the protocol version of a peer, and `setting.since` is the first version that
+    // applies the setting.
     let server =
         context.inbox.request(|replica, now| replica.observe(now)).await.ok_or(STOPPING)?;
     let outdated =
@@ -94,8 +118,8 @@ pub(super) async fn execute(
         ));
     }
 
-    let warning = store(vec![(setting, value)], context).await?;
-    notes.extend(warning);
+    let replication_warning = store(vec![(setting, value)], context).await?;
+    notes.extend(replication_warning);
     Ok(notes.join("\n"))
 }
 
@@ -104,13 +128,13 @@ fn describe_change(
     key: &str,
     setting: Setting,
     value: Option<&str>,
-    values: &ClusterSettings,
+    settings: &ClusterSettings,
 ) -> String {
     if let Some(value) = value {
         return format!("{key} = {value}");
     }
 
-    match values.configured.get(setting) {
+    match settings.configured.get(setting) {
         Some(value) if !value.is_empty() => format!(
             "{key} is unset, so each server's file or the default applies. Here that is {value}."
         ),
@@ -122,6 +146,8 @@ fn describe_change(
 async fn check_writable(key: &str, folder: &str) -> Result<(), String> {
     let path = folder.to_owned();
     let created = tokio::task::spawn_blocking(|| tempfile::tempfile_in(path)).await;
+
+    // Only an error of the file system counts. If the task itself has failed, nothing is known.
     let Ok(Err(error)) = created else { return Ok(()) };
 
     let reason = match error.kind() {
@@ -135,17 +161,18 @@ async fn check_writable(key: &str, folder: &str) -> Result<(), String> {
 }
 
 /// Lists every setting with its value and where that comes from, as JSON.
-fn list(values: &ClusterSettings, context: &OperatorContext) -> Result<String, String> {
-    let effective = values.effective();
-    let file = FileKeys::read(&context.reloader.config());
+fn list(settings: &ClusterSettings, context: &OperatorContext) -> Result<String, String> {
+    let effective = settings.effective();
+    let keys_in_file = FileKeys::read(&context.reloader.config());
     let row = |setting: &Setting| {
-        let source = match values.stored.get(*setting) {
+        let source = match settings.stored.get(*setting) {
             Some(_) => "cluster",
-            None if file.has(setting.key) => "server.toml",
+            None if keys_in_file.has(setting.key) => "server.toml",
             None => "default",
         };
         SettingRow {
             key: setting.key.into(),
+            // `shown` replaces a secret with a placeholder.
             value: effective.shown(*setting).unwrap_or_default().into(),
             source: source.into(),
             description: setting.description.into(),
@@ -156,16 +183,25 @@ fn list(values: &ClusterSettings, context: &OperatorContext) -> Result<String, S
     serde_json::to_string(&rows).map_err(|error| error.to_string())
 }
 
-/// Describes the messages that would expire with this value. The text is empty if the change
-/// cannot erase any.
+/// Describes what would be lost if `setting` had `value`: the messages that would expire, or the
+/// logins through the current issuer. The text is empty if the change needs no confirmation.
 async fn preview(
     setting: Setting,
     value: Option<String>,
+    settings: &ClusterSettings,
     context: &OperatorContext,
 ) -> Result<String, String> {
+    let replaces_issuer = setting == SSO_ISSUER
+        && settings.stored.get(setting).is_some_and(|old| Some(old) != value.as_deref());
+    if replaces_issuer {
+        return Ok(ISSUER_WARNING.into());
+    }
+
+    // The query counts the messages that would expire. There is none unless retention gets shorter.
     let query =
         context.inbox.request(move |replica, now| replica.erasure_query(now, setting, value));
     let Some(query) = query.await.ok_or(STOPPING)? else { return Ok(String::new()) };
+
     let reader = context.reader.clone();
     match tokio::task::spawn_blocking(move || reader.read(&query)).await {
         Ok(Ok(Rows::Expiring(expiring))) => Ok(expiring.to_string()),
@@ -173,19 +209,28 @@ async fn preview(
     }
 }
 
-/// Stores values together. Returns a warning if they are not replicated.
+/// Stores the values in order, and waits until the linked servers have them on disk. A value of
+/// `None` unsets its setting. Returns a warning for the operator if the values are stored on this
+/// server, but not replicated yet.
 pub(super) async fn store(
     values: Vec<(Setting, Option<String>)>,
     context: &OperatorContext,
 ) -> Result<Option<String>, String> {
     let inbox = &context.inbox;
     let began = Instant::now();
-    let last_event = inbox.request(move |replica, now| {
-        values.into_iter().try_fold(None, |_, (setting, value)| {
-            replica.store_setting(now, setting, value.as_deref()).map(Some)
-        })
+
+    // Each value is one event in this server's log. Logs have no gaps, so whoever has the last
+    // event has them all.
+    let request = inbox.request(move |replica, now| {
+        let mut last_event = None;
+        for (setting, value) in values {
+            last_event = Some(replica.store_setting(now, setting, value.as_deref())?);
+        }
+        Ok::<_, String>(last_event)
     });
-    let Some(event) = last_event.await.ok_or(STOPPING)?? else { return Ok(None) };
+    let written = request.await.ok_or(STOPPING)?;
+    // There is no event if `values` is empty.
+    let Some(event) = written? else { return Ok(None) };
 
     while began.elapsed() < SPREAD_LIMIT {
         let has_spread = inbox.request(move |replica, _| replica.is_on_linked_disks(event));
@@ -195,12 +240,12 @@ pub(super) async fn store(
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 
-    let levels = inbox.request(move |replica, _| {
+    let request = inbox.request(move |replica, _| {
         let is_stored = replica.durable().covers(event);
         let is_replicated = replica.broadcast().replicated_upto(event.log) >= event.seq;
         (is_stored, is_replicated)
     });
-    let (is_stored, is_replicated) = levels.await.ok_or(STOPPING)?;
+    let (is_stored, is_replicated) = request.await.ok_or(STOPPING)?;
     if !is_stored {
         return Err("this server's disk has not stored the change yet; see `chatty health`".into());
     }
@@ -212,26 +257,29 @@ pub(super) async fn store(
     Ok(None)
 }
 
-/// Changes the public name and keeps the old one working. Returns what the operator should know.
-async fn rename(
+/// Changes the public name, or removes it if `name` is `None`. The current name keeps working.
+/// Returns notes for the operator.
+async fn change_public_name(
     name: Option<String>,
-    values: &ClusterSettings,
+    settings: &ClusterSettings,
     context: &OperatorContext,
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<Vec<String>, String> {
-    let old = values.stored.get(PUBLIC_NAME);
-    let previous = values.stored.get(PREVIOUS_NAME);
     let config = context.reloader.config();
     let mut notes = Vec::new();
     if let Some(name) = &name {
+        // Only the name is looked up, so the port doesn't matter.
         if tokio::net::lookup_host((name.as_str(), 0)).await.is_err() {
             return Err(format!(
                 "public_name: {name} does not resolve; check its spelling, or add it to DNS first"
             ));
         }
+
         match (&config.web.https, &config.web.address) {
+            // The web app's certificate comes from the cluster's own root certificate.
             (Some(Https::Private), _) if !is_private(name) => notes
                 .push(format!("Devices must install the root certificate again to use {name}.")),
+            // The configuration fixes the web app's address.
             (None, Some(address)) => notes.push(format!(
                 "Links use {address} until you remove `address` from [web] in server.toml."
             )),
@@ -239,27 +287,45 @@ async fn rename(
         }
     }
 
-    if let Some(old) = old.filter(|old| name.as_deref() != Some(old)) {
-        let unset_command = "`chatty-server config unset previous_name`";
-        if let Some(previous) =
-            previous.filter(|previous| *previous != old && name.as_deref() != Some(previous))
-        {
-            return Err(format!(
-                "public_name: the previous name {previous} is still in use; drop it first with {unset_command}"
-            ));
-        }
-
-        let has_quorum =
-            context.inbox.request(|replica, now| replica.observe(now).has_quorum).await;
-        if has_quorum != Some(true) {
-            return Err(
-                "public_name: changing it needs a majority of the servers; start the others".into(),
-            );
-        }
-
-        store(vec![(PREVIOUS_NAME, Some(old.to_owned()))], context).await?;
-        notes.push(format!("{old} keeps working until you run {unset_command}."));
+    if let Some(current) = settings.stored.get(PUBLIC_NAME)
+        && name.as_deref() != Some(current)
+    {
+        notes.push(keep_as_previous_name(current, name.as_deref(), settings, context).await?);
     }
+
     apply(&context.inbox, RosterChange::SetPublicName(name), caller).await?;
     Ok(notes)
+}
+
+/// Stores the `current` public name in the setting `previous_name`, so that it keeps working after
+/// `new` has replaced it. Returns a note that says so.
+async fn keep_as_previous_name(
+    current: &str,
+    new: Option<&str>,
+    settings: &ClusterSettings,
+    context: &OperatorContext,
+) -> Result<String, String> {
+    let unset_command = "`chatty-server config unset previous_name`";
+
+    // The setting holds only one name. Refuse if overwriting it would make a name stop working.
+    if let Some(previous) = settings.stored.get(PREVIOUS_NAME)
+        && previous != current
+        && Some(previous) != new
+    {
+        return Err(format!(
+            "public_name: the previous name {previous} is still in use; drop it first with \
+             {unset_command}"
+        ));
+    }
+
+    // The roster can't change without a majority, so check that before anything is stored.
+    let has_quorum = context.inbox.request(|replica, now| replica.observe(now).has_quorum).await;
+    if has_quorum != Some(true) {
+        return Err(
+            "public_name: changing it needs a majority of the servers; start the others".into()
+        );
+    }
+
+    store(vec![(PREVIOUS_NAME, Some(current.to_owned()))], context).await?;
+    Ok(format!("{current} keeps working until you run {unset_command}."))
 }
