@@ -1,10 +1,14 @@
-//! Removes deleted text from the servers' files, daily and on command. `store/purge.rs` rewrites the
-//! database; this module decides when, and coordinates the servers.
+//! Purges the servers: removes the text of deleted and expired messages from their files.
 //!
-//! - `protocol`: the document through which linked servers request and report purges
-//! - `worker`: the task that executes requests and starts the daily purge
-//! - `steps`: what one server does for a purge
-//! - `command`: `chatty-server purge`, which has every linked server purge in turn
+//! Erasing a message leaves its old bytes in the database's files. A *purge* gets rid of them by
+//! copying the current data into a new database. `chatty_runtime::store::purge` does the copying.
+//! This module decides when, and has the servers take turns. A server purges by itself within a day
+//! (by default) of erasing something, or at once if the operator runs `chatty-server purge`.
+//!
+//! - `protocol` defines the status through which linked servers request and report purges.
+//! - `worker` is each server's task that executes those requests and starts scheduled purges.
+//! - `steps` has what one server does for a purge.
+//! - `command` executes `chatty-server purge`, by sending requests to every server's worker.
 
 mod command;
 mod protocol;

@@ -1,4 +1,12 @@
-//! The task that executes purge requests and starts the daily purge, one at a time.
+//! Each server's task for purges, which remove deleted text from its files. The task does two
+//! things, never at the same time:
+//!
+//! - It executes the requests that `chatty-server purge` makes, on this server or a linked one.
+//! - It starts a *scheduled* purge once the files have held erased text for a configured delay.
+//!
+//! The servers communicate through the [`PurgeBoard`], on which each announces its requests, its
+//! responses and whether it is purging. A purge briefly pauses writes, so a scheduled one waits
+//! while another server is purging.
 
 use std::time::{Duration, SystemTime};
 
@@ -9,8 +17,8 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::protocol::{Outcome, PurgeBoard, Request, Response, Step};
 use super::steps::LocalPurge;
 
-/// The time from the start until the first check, in which links come up.
-const FIRST_CHECK: Duration = Duration::from_secs(3);
+/// The time until the first check whether a purge is due. It lets the links come up.
+const FIRST_CHECK_DELAY: Duration = Duration::from_secs(3);
 /// How often to check whether a purge is due.
 const CHECK_INTERVAL: Duration = Duration::from_mins(1);
 /// The time until a purge that failed or left deleted text is tried again.
@@ -20,15 +28,17 @@ const ANNOUNCE_TIME: Duration = Duration::from_secs(1);
 /// How long a due purge waits for those of other servers.
 const POSTPONE_LIMIT: Duration = Duration::from_hours(1);
 
-/// Runs until it is aborted. A purge starts once files have held erased text for `delay`.
+/// Runs the task until it is aborted. A scheduled purge starts once the files have held erased
+/// text for `delay`.
 pub(crate) async fn run(board: PurgeBoard, local: LocalPurge, delay: Duration) {
     let mut watch = board.watch();
     let mut worker = Worker { board, local, delay, postponed_since: None };
-    let mut check_at = Instant::now() + FIRST_CHECK;
+    let mut check_at = Instant::now() + FIRST_CHECK_DELAY;
     loop {
-        while let Some((from, request)) = worker.next_request() {
-            worker.execute(from, request).await;
+        while let Some((requester, request)) = worker.next_request() {
+            worker.execute(requester, request).await;
         }
+
         tokio::select! {
             () = watch.changed() => {}
             () = sleep_until(check_at) => {
@@ -42,41 +52,48 @@ pub(crate) async fn run(board: PurgeBoard, local: LocalPurge, delay: Duration) {
     }
 }
 
+/// The state of the purge task.
 struct Worker {
     board: PurgeBoard,
+    /// Executes the steps of a purge on this server.
     local: LocalPurge,
+    /// How long the files may hold erased text before a purge is due.
     delay: Duration,
-    /// Since when a due purge has waited for other servers.
+    /// Since when a due purge has waited for other servers, or `None` if none is waiting.
     postponed_since: Option<Instant>,
 }
 
 impl Worker {
-    /// A request to this server that it has not answered, and its sender.
+    /// Finds a request to this server that it has not answered yet. Returns the name of the
+    /// requesting server, and the request.
     fn next_request(&self) -> Option<(ServerName, Request)> {
-        let responses = self.board.own().responses;
-        self.board.servers().into_iter().find_map(|(from, status)| {
+        let responses = self.board.own_status().responses;
+        self.board.statuses().into_iter().find_map(|(requester, status)| {
             let request = status?.request.filter(|request| request.server == self.board.me)?;
-            let is_new = responses.get(&from).is_none_or(|response| response.id != request.id);
-            is_new.then_some((from, request))
+            let is_new = responses.get(&requester).is_none_or(|response| response.id != request.id);
+            is_new.then_some((requester, request))
         })
     }
 
-    async fn execute(&self, from: ServerName, request: Request) {
+    /// Executes a request, and announces the response.
+    async fn execute(&self, requester: ServerName, request: Request) {
         let outcome = match request.step {
             Step::Prepare => self.local.prepare().await,
             Step::Purge => self.purge().await,
         };
         if let Err(error) = &outcome {
-            tracing::warn!("purge requested on {from}: {error}");
+            tracing::warn!("purge requested on {requester}: {error}");
         }
 
-        let linked = self.board.servers();
+        // Responses to servers that are no longer linked are dropped.
+        let linked = self.board.statuses();
         self.board.update(|status| {
             status.responses.retain(|server, _| linked.contains_key(server));
-            status.responses.insert(from, Response { id: request.id, outcome });
+            status.responses.insert(requester, Response { id: request.id, outcome });
         });
     }
 
+    /// Purges this server, whose status meanwhile says that it is purging.
     async fn purge(&self) -> Outcome {
         self.board.update(|status| status.is_purging = true);
         tracing::info!("purging");
@@ -85,50 +102,67 @@ impl Worker {
         outcome
     }
 
-    /// Returns the time until the next check.
+    /// Runs a scheduled purge, if one is due and it is this server's turn. Returns the time until
+    /// the next check.
     async fn purge_if_due(&mut self) -> Result<Duration, String> {
         self.local.resume_erasing().await?;
+
         let now_ms = unix_ms(SystemTime::now());
-        let since_ms = self.local.needed_since_ms().await?;
-        if since_ms.is_some_and(|since_ms| is_due(since_ms, now_ms, self.delay)) {
+        let needed_since_ms = self.local.needed_since_ms().await?;
+        if needed_since_ms.is_some_and(|since_ms| is_due(since_ms, now_ms, self.delay)) {
+            // After `POSTPONE_LIMIT`, this server purges even if another one is purging too.
             let waited = self.postponed_since.get_or_insert_with(Instant::now).elapsed();
-            if waited < POSTPONE_LIMIT && !self.take_turn().await {
-                return Ok(ANNOUNCE_TIME);
+            if waited < POSTPONE_LIMIT {
+                let has_turn = self.try_take_turn().await;
+                if !has_turn {
+                    return Ok(ANNOUNCE_TIME);
+                }
             }
+
+            // This is reset before the purge too, because a failed purge returns early.
             self.postponed_since = None;
-            // A server that lags behind gets the deletions later, and then purges by itself.
+
+            // The preparation fails if another server lags behind. That is no reason to stop: it
+            // gets the deletions later, and then purges by itself.
             let _ = self.local.prepare().await;
             self.purge().await?;
         }
+
         self.postponed_since = None;
         Ok(CHECK_INTERVAL.min(self.delay))
     }
 
-    /// Announces a purge unless another server is purging. Of two that announce one at the same
-    /// time, the one with the smaller name goes first.
-    async fn take_turn(&self) -> bool {
-        if self.first_purging().is_some() {
+    /// Announces a purge unless another server is purging, and returns whether this server may go
+    /// ahead. Of two servers that announce one at the same time, the one whose name sorts first
+    /// goes ahead, and the other takes its announcement back.
+    async fn try_take_turn(&self) -> bool {
+        if self.first_purging_server().is_some() {
             return false;
         }
+
         self.board.update(|status| status.is_purging = true);
         sleep(ANNOUNCE_TIME).await;
-        let is_first = self.first_purging().as_ref() == Some(&self.board.me);
+
+        let is_first = self.first_purging_server().as_ref() == Some(&self.board.me);
         self.board.update(|status| status.is_purging = is_first);
         is_first
     }
 
-    fn first_purging(&self) -> Option<ServerName> {
-        let mut servers = self.board.servers().into_iter();
-        servers.find_map(|(name, status)| status?.is_purging.then_some(name))
+    /// The alphabetically first of the servers that are purging or about to, including this one.
+    fn first_purging_server(&self) -> Option<ServerName> {
+        let mut statuses = self.board.statuses().into_iter();
+        statuses.find_map(|(name, status)| status?.is_purging.then_some(name))
     }
 }
 
-/// A time in the future means that the clock was set back, so the text's age is unknown.
+/// Whether a purge is due, if the files have held erased text since `since_ms`. Both times are Unix
+/// milliseconds.
 fn is_due(since_ms: u64, now_ms: u64, delay: Duration) -> bool {
-    let Some(age_ms) = now_ms.checked_sub(since_ms) else {
+    if since_ms > now_ms {
+        // The clock was set back, so the text's age is unknown. Purge, unless the step was small.
         return Duration::from_millis(since_ms - now_ms) > CHECK_INTERVAL;
-    };
-    Duration::from_millis(age_ms) >= delay
+    }
+    Duration::from_millis(now_ms - since_ms) >= delay
 }
 
 #[cfg(test)]
