@@ -1,5 +1,9 @@
 //! Builds a link preview from a page's HTML: its title, its description and the name of its site.
-//! Open Graph's `og:*` values are preferred to the plain ones.
+//!
+//! [`preview`] works out the page's character encoding, decodes the page, and collects its
+//! *fields*: the text of the `title` element, and the values of certain `meta` elements. For
+//! example, `<meta property="og:title" content="Tea">` is the field `og:title` with the value
+//! `Tea`. These `og:*` fields, which the Open Graph protocol defines, are preferred to plain ones.
 
 use std::collections::BTreeMap;
 
@@ -12,13 +16,14 @@ use html5gum::{Span, Tokenizer};
 const SITE_CHARS_MAX: usize = 60;
 const TITLE_CHARS_MAX: usize = 150;
 const DESCRIPTION_CHARS_MAX: usize = 300;
-/// The `meta` elements that are used, besides one that names the encoding.
-const KEYS: [&str; 5] =
+/// The names of the `meta` elements whose `content` attribute is collected.
+const META_KEYS: [&str; 5] =
     ["og:site_name", "og:title", "og:description", "description", "content-type"];
 
-/// Collects the first value that is not blank for each of [`KEYS`], for `title` and for `charset`.
-fn fields(html: &str) -> BTreeMap<String, String> {
-    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+/// Collects a page's fields. The keys are those in [`META_KEYS`], `title` for the `title` element,
+/// and `charset` for `<meta charset=...>`. For each key, the first value that is not blank counts.
+fn collect_fields(html: &str) -> BTreeMap<String, String> {
+    let to_text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let mut fields = BTreeMap::new();
     let mut add = |key: &str, value: String| {
         if !value.trim().is_empty() {
@@ -26,75 +31,92 @@ fn fields(html: &str) -> BTreeMap<String, String> {
         }
     };
 
-    // The tag and the attribute that the tokenizer is in.
+    // The name of the last start tag, until an end tag follows, and the name of the last attribute.
     let mut tag = Vec::new();
     let mut attribute = Vec::new();
-    // What the current `meta` element has said so far. Its attributes can come in any order.
+    // The key and the `content` of the current `meta` element. They can come in either order.
     let mut key = None;
     let mut content = None;
 
     // An SVG image can have a `title` element too, which is not the page's title.
     let mut is_in_svg = false;
 
-    // The default emitter would queue an error for each invalid character, at a hundred times its
-    // size.
+    // The tokenizer passes what it finds to this callback. Its default emitter is not used, because
+    // that queues an error for each invalid character, at a hundred times the character's size.
     let mut emitter = CallbackEmitter::new(|event: CallbackEvent<'_>, _: Span<()>| {
         match event {
             CallbackEvent::OpenStartTag { name } => {
-                is_in_svg |= name == b"svg";
+                if name == b"svg" {
+                    is_in_svg = true;
+                }
                 tag = name.to_vec();
                 key = None;
                 content = None;
             }
             CallbackEvent::AttributeName { name } => attribute = name.to_vec(),
             CallbackEvent::AttributeValue { value } if tag == b"meta" => match &*attribute {
-                b"charset" => add("charset", text(value)),
-                b"content" => content = Some(text(value)),
+                b"charset" => add("charset", to_text(value)),
+                b"content" => content = Some(to_text(value)),
                 b"property" | b"name" | b"http-equiv" => {
+                    // The first of these attributes that has a known key counts.
                     key = key.or(known_key(value));
                 }
                 _ => {}
             },
+            // This is the `>` of a start tag, so all of its attributes have been seen.
             CallbackEvent::CloseStartTag { .. } => {
                 if let Some((key, value)) = key.zip(content.take()) {
                     add(key, value);
                 }
             }
             CallbackEvent::String { value } if tag == b"title" && !is_in_svg => {
-                add("title", text(value))
+                add("title", to_text(value))
             }
             CallbackEvent::EndTag { name } => {
-                is_in_svg &= name != b"svg";
+                if name == b"svg" {
+                    is_in_svg = false;
+                }
                 tag.clear();
             }
             _ => {}
         }
+
+        // The callback emits no tokens. Its results are in `fields`.
         None::<()>
     });
 
+    // Treat the content of elements such as `script` and `title` as text, not as markup.
     emitter.naively_switch_states(true);
+
+    // The tokenizer is an iterator, and must be run to its end.
     Tokenizer::new_with_emitter(html, emitter).for_each(drop);
     fields
 }
 
-/// The entry of [`KEYS`] that equals `name`, in any letter case.
+/// The entry of [`META_KEYS`] that equals `name`, in any letter case.
 fn known_key(name: &[u8]) -> Option<&'static str> {
-    KEYS.into_iter().find(|key| name.eq_ignore_ascii_case(key.as_bytes()))
+    META_KEYS.into_iter().find(|key| name.eq_ignore_ascii_case(key.as_bytes()))
 }
 
 /// The encoding that a content type such as `text/html; charset=utf-8` names.
 fn encoding_in(content_type: &str) -> Option<&'static Encoding> {
     let content_type = content_type.to_ascii_lowercase();
-    let label = content_type.split_once("charset=")?.1.split(';').next()?;
+    let (_, after_charset) = content_type.split_once("charset=")?;
+    let label = after_charset.split(';').next()?;
     Encoding::for_label(label.trim_matches(['"', '\'', ' ']).as_bytes())
 }
 
 /// The encoding that a page declares in a `meta` element.
 fn declared_encoding(bytes: &[u8]) -> Option<&'static Encoding> {
-    // Markup is ASCII in every encoding that a page can declare.
-    let fields = fields(&WINDOWS_1252.decode(bytes).0);
+    // Markup is ASCII in every encoding that a page can declare, so any single-byte encoding will
+    // do for finding the declaration.
+    let (html, _, _) = WINDOWS_1252.decode(bytes);
+    let fields = collect_fields(&html);
+
     let charset = fields.get("charset").and_then(|label| Encoding::for_label(label.as_bytes()));
     let declared = charset.or_else(|| encoding_in(fields.get("content-type")?))?;
+
+    // This turns UTF-16 into UTF-8: a page whose declaration was readable as ASCII is not UTF-16.
     Some(declared.output_encoding())
 }
 
@@ -108,17 +130,20 @@ fn guess_encoding(bytes: &[u8]) -> &'static Encoding {
     }
 }
 
-/// Puts a text on one line, and cuts it after `max` characters.
-fn line(text: &str, max: usize) -> String {
+/// Puts a text on one line, with single spaces between its words. A text over `max_chars`
+/// characters is cut there, and gets an ellipsis.
+fn single_line(text: &str, max_chars: usize) -> String {
     let words = text.split(|c: char| c.is_whitespace() || c.is_control() || is_layout_control(c));
-    let line = words.filter(|word| !word.is_empty()).take(max).collect::<Vec<_>>().join(" ");
-    match line.char_indices().nth(max) {
+    // Each word has at least one character, so further words would be cut off anyway.
+    let line = words.filter(|word| !word.is_empty()).take(max_chars).collect::<Vec<_>>().join(" ");
+    match line.char_indices().nth(max_chars) {
         Some((end, _)) => format!("{}…", &line[..end]),
         None => line,
     }
 }
 
-/// Builds the preview of a page, or returns `None` if the page has no title.
+/// Builds the preview of a page, or returns `None` if the page has no title. `host` is shown if the
+/// page does not name its site. `content_type` is the HTTP header, and `bytes` is the page's HTML.
 pub(super) fn preview(
     link: String,
     host: &str,
@@ -128,16 +153,20 @@ pub(super) fn preview(
     let encoding = encoding_in(content_type)
         .or_else(|| declared_encoding(bytes))
         .unwrap_or_else(|| guess_encoding(bytes));
-    let fields = fields(&encoding.decode(bytes).0);
-    let first = |keys: &[&str], max| {
-        keys.iter().find_map(|key| fields.get(*key)).map(|text| line(text, max))
+    let (html, _, _) = encoding.decode(bytes);
+    let fields = collect_fields(&html);
+
+    // Returns the first of these fields that the page has, as a line.
+    let first_of = |keys: &[&str], max_chars| {
+        keys.iter().find_map(|key| fields.get(*key)).map(|text| single_line(text, max_chars))
     };
 
-    let title = first(&["og:title", "title"], TITLE_CHARS_MAX).filter(|title| !title.is_empty())?;
-    let site =
-        first(&["og:site_name"], SITE_CHARS_MAX).unwrap_or_else(|| line(host, SITE_CHARS_MAX));
+    let title =
+        first_of(&["og:title", "title"], TITLE_CHARS_MAX).filter(|title| !title.is_empty())?;
+    let site = first_of(&["og:site_name"], SITE_CHARS_MAX)
+        .unwrap_or_else(|| single_line(host, SITE_CHARS_MAX));
     let description =
-        first(&["og:description", "description"], DESCRIPTION_CHARS_MAX).unwrap_or_default();
+        first_of(&["og:description", "description"], DESCRIPTION_CHARS_MAX).unwrap_or_default();
     Some(PagePreview::new(link, site, title, description))
 }
 
@@ -145,6 +174,7 @@ pub(super) fn preview(
 mod tests {
     use super::*;
 
+    /// Returns the site, the title and the description of a page's preview.
     fn read(content_type: &str, html: &[u8]) -> Option<[String; 3]> {
         preview(String::new(), "host", content_type, html)
             .map(|page| [page.site, page.title, page.description])
@@ -156,6 +186,8 @@ mod tests {
             <meta name=description content=About><meta property=og:site_name content=Wiki>";
         assert_eq!(read("text/html", html).unwrap(), ["Wiki", "A & B", "About"]);
         assert_eq!(read("text/html", b"<title> </title><p>text"), None);
+
+        // A long title is cut, and the ellipsis adds one character.
         let long = format!("<title>{}</title>", "\u{e4}".repeat(999));
         assert_eq!(
             read("text/html", long.as_bytes()).unwrap()[1].chars().count(),

@@ -1,6 +1,11 @@
-//! Keeps pushes, link previews and requests to apps away from private networks, whatever a name resolves to.
+//! Decides which IP addresses the server may contact when a user has chosen the URL, as for push
+//! notifications, link previews and requests to apps.
+//!
+//! Such a URL must not lead into the server's own network. Any DNS name can resolve to a private
+//! address, so callers resolve the name first, filter the result with [`allowed`], and connect only
+//! to the addresses that remain.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use ipnet::IpNet;
 
@@ -29,7 +34,9 @@ const NOT_PUBLIC: [&str; 17] = [
     "2002::/16",
 ];
 
-/// The resolved addresses that may be contacted. A host that the operator listed may have any.
+/// Returns those of a host's addresses that may be contacted, which are the public ones.
+/// `is_listed` says that the operator has named the host in a setting such as `push.extra_hosts`.
+/// All of its addresses are then allowed.
 pub(crate) fn allowed(
     resolved: impl Iterator<Item = SocketAddr>,
     is_listed: bool,
@@ -37,13 +44,18 @@ pub(crate) fn allowed(
     resolved.filter(|address| is_listed || is_public(address.ip())).collect()
 }
 
+/// Whether an address is on the public internet.
 pub(crate) fn is_public(address: IpAddr) -> bool {
+    // This turns an IPv4-mapped address, such as `::ffff:10.0.0.1`, into its IPv4 form.
     let address = address.to_canonical();
     let is_in =
         |network: &str| network.parse().is_ok_and(|network: IpNet| network.contains(&address));
+
     match address {
         IpAddr::V6(address) if is_in(NAT64) => {
-            is_public(IpAddr::V4((address.to_bits() as u32).into()))
+            // The last 32 bits are the IPv4 address that NAT64 forwards to.
+            let embedded = Ipv4Addr::from(address.to_bits() as u32);
+            is_public(IpAddr::V4(embedded))
         }
         IpAddr::V6(_) if !is_in(GLOBAL_UNICAST) => false,
         _ => !NOT_PUBLIC.into_iter().any(is_in),
@@ -61,8 +73,8 @@ mod tests {
 
     #[test]
     fn only_listed_hosts_may_have_private_addresses() {
-        let first = NOT_PUBLIC.map(|network| network.split_once('/').unwrap().0);
-        let others = [
+        let range_starts = NOT_PUBLIC.map(|network| network.split_once('/').unwrap().0);
+        let other_private = [
             "255.255.255.255",
             "::",
             "::1",
@@ -71,7 +83,7 @@ mod tests {
             "::ffff:10.0.0.1",
             "64:ff9b::a00:1",
         ];
-        for address in first.into_iter().chain(others) {
+        for address in range_starts.into_iter().chain(other_private) {
             assert!(!is_allowed(address, false) && is_allowed(address, true), "{address}");
         }
         for address in ["11.0.0.0", "172.32.0.0", "2600::", "::ffff:11.0.0.0", "64:ff9b::b00:0"] {

@@ -1,7 +1,13 @@
-//! Sends one HTTPS request to a push service, and interprets the response. The service's name is
-//! resolved once, only addresses that have been checked are contacted, and no redirect is followed.
+//! Sends one HTTPS request to a push service, and turns the response into a [`PushOutcome`], from
+//! which the replica decides whether to retry.
+//!
+//! The URL comes from a user, so it must not lead into the server's private network. The service's
+//! name is therefore resolved only once, only addresses that have passed the check in [`addresses`]
+//! are contacted, and no redirect is followed.
+//!
+//! A service is *listed* if the operator has named it in the setting `push.extra_hosts`. It may
+//! then have a private address, and a certificate from the operator's own authority.
 
-use std::fmt::Display;
 use std::time::{Duration, SystemTime};
 
 use base64::Engine as _;
@@ -20,46 +26,48 @@ use crate::system::http_client::{Tls, connect, exchange};
 /// The body of an error response is logged only if it has at most this many bytes.
 const EXPLANATION_BYTES_MAX: usize = 1024;
 
+/// A request to a push service, with its whole body.
 pub(super) type PushRequest = Request<Full<Bytes>>;
 
-/// An HTTPS client that trusts the system's root certificates.
+/// The HTTPS client for push services.
 pub(super) struct Client {
+    /// For services that are not listed. It trusts only the system's root certificates.
     public: Tls,
-    /// For the hosts that the operator has listed, which may also use the operator's own
-    /// certificate authority.
+    /// For listed services. It also trusts the operator's root certificates.
     listed: Tls,
 }
 
-fn failed(error: impl Display) -> Failure {
-    (PushOutcome::Failed, error.to_string())
-}
-
 impl Client {
-    /// `roots` is the value of the setting `push.ca`: certificates in Base64, separated by commas.
+    /// Creates a client that trusts further root certificates for listed services. `roots` is the
+    /// value of the setting `push.ca`: certificates in Base64, separated by commas.
     pub(super) fn trusting(roots: &str) -> Self {
-        let roots = roots.split(',').filter(|root| !root.is_empty());
-        let roots = roots.filter_map(|root| STANDARD.decode(root).ok()).map(Into::into);
-        Self { public: Tls::default(), listed: Tls::with_extra_roots(roots.collect()) }
+        let encoded = roots.split(',').filter(|root| !root.is_empty());
+        let certificates = encoded.filter_map(|root| STANDARD.decode(root).ok()).map(Into::into);
+        Self { public: Tls::default(), listed: Tls::with_extra_roots(certificates.collect()) }
     }
 
+    /// Sends a request on a new connection. Returns `Ok` if the service accepts the push.
     pub(super) async fn send(&self, to: &Endpoint, request: PushRequest) -> Result<(), Failure> {
         let host = to.authority.host.as_str();
-        let resolved = lookup_host((host, to.authority.port)).await.map_err(failed)?;
+        let resolved = lookup_host((host, to.authority.port)).await.map_err(Failure::temporary)?;
         let allowed = addresses::allowed(resolved, to.is_listed);
         if allowed.is_empty() {
-            return Err(failed(
+            return Err(Failure::temporary(
                 "it has no public address; list it in push.extra_hosts to allow that",
             ));
         }
 
-        let stream = connect(allowed).await.map_err(failed)?;
+        let stream = connect(allowed).await.map_err(Failure::temporary)?;
         let tls = if to.is_listed { &self.listed } else { &self.public };
-        let stream = tls.handshake(host, stream).await.map_err(failed)?;
-        exchange(stream, request, read).await.map_err(failed)?
+        let stream = tls.handshake(host, stream).await.map_err(Failure::temporary)?;
+
+        // `exchange` returns the result of `read_response`, unless HTTP itself fails.
+        exchange(stream, request, read_response).await.map_err(Failure::temporary)?
     }
 }
 
-async fn read(response: Response<Incoming>) -> Result<(), Failure> {
+/// Returns `Ok` if the response accepts the push, and otherwise a failure that quotes the response.
+async fn read_response(response: Response<Incoming>) -> Result<(), Failure> {
     let (head, body) = response.into_parts();
     let outcome = outcome(head.status, &head.headers, SystemTime::now());
     if outcome == PushOutcome::Accepted {
@@ -68,7 +76,8 @@ async fn read(response: Response<Incoming>) -> Result<(), Failure> {
 
     let body = Limited::new(body, EXPLANATION_BYTES_MAX).collect().await;
     let body = body.map(|body| body.to_bytes()).unwrap_or_default();
-    Err((outcome, format!("{} {:?}", head.status, String::from_utf8_lossy(&body))))
+    let reason = format!("{} {:?}", head.status, String::from_utf8_lossy(&body));
+    Err(Failure { outcome, reason })
 }
 
 /// What a response means (RFC 8030, sections 5, 7.3 and 8.4).
@@ -76,7 +85,7 @@ fn outcome(status: StatusCode, headers: &HeaderMap, now: SystemTime) -> PushOutc
     match status.as_u16() {
         200..=299 => PushOutcome::Accepted,
         404 | 410 => PushOutcome::Gone,
-        // Microsoft's service throttles with 406.
+        // These failures are temporary. Microsoft's service throttles with 406.
         406 | 408 | 429 | 500..=599 => match retry_delay(headers, now) {
             Some(delay) => PushOutcome::RetryAfter(delay),
             None => PushOutcome::Failed,
@@ -85,7 +94,8 @@ fn outcome(status: StatusCode, headers: &HeaderMap, now: SystemTime) -> PushOutc
     }
 }
 
-/// Reads the `Retry-After` header, which is either a number of seconds or a date.
+/// Reads the `Retry-After` header, which is either a number of seconds or a date. Returns `None`
+/// if it is missing or invalid. A date in the past gives a delay of zero.
 fn retry_delay(headers: &HeaderMap, now: SystemTime) -> Option<Duration> {
     let value = headers.get(RETRY_AFTER)?.to_str().ok()?;
     if let Ok(seconds) = value.parse::<u64>() {

@@ -1,7 +1,9 @@
 //! Builds the request that publishes a notification to ntfy, a service that forwards it to a phone.
 //! Only urgent messages and pages (alerts that are meant to wake a user) are sent this way.
 //!
-//! The format is described at <https://docs.ntfy.sh/publish/#publish-as-json>.
+//! The phone listens to a *topic*, which is the path of the subscription's URL, as in
+//! `https://ntfy.example.org/TOPIC`. The request posts JSON to the root of that host, and names the
+//! topic in its body. The format is described at <https://docs.ntfy.sh/publish/#publish-as-json>.
 
 use chatty_core::chat::features::account::ntfy::Ntfy;
 use chatty_core::types::message_link;
@@ -17,6 +19,7 @@ use crate::texts::Texts;
 /// Only a notification with this priority can ring until it is dismissed.
 const HIGHEST_PRIORITY: u8 = 5;
 
+/// Builds the notification's JSON, in the user's language. See [`request`] for the parameters.
 fn body(push: &Push, ntfy: &Ntfy, topic: &str, allows_text: bool) -> Value {
     let texts = Texts::of(&ntfy.language);
     let mut title = "chatty".to_owned();
@@ -24,15 +27,24 @@ fn body(push: &Push, ntfy: &Ntfy, topic: &str, allows_text: bool) -> Value {
         texts.get("ntfy-test-page", &[])
     } else if allows_text && ntfy.shows_text {
         title = texts.translate(&push.author_label);
-        title.extend(push.room.iter().map(|room| format!(" · {room}")));
+        if let Some(room) = &push.room {
+            title.push_str(&format!(" · {room}"));
+        }
         texts.translate(&push.summary)
     } else {
         texts.get("ntfy-hidden-page", &[])
     };
 
     let mut body = json!({
-        "topic": topic, "title": title, "message": message, "priority": HIGHEST_PRIORITY, "tags": ["rotating_light"],
+        "topic": topic,
+        "title": title,
+        "message": message,
+        "priority": HIGHEST_PRIORITY,
+        // ntfy shows this tag as an emoji.
+        "tags": ["rotating_light"],
     });
+
+    // `click` is the URL that a tap opens. A test is not about a real message, so it opens the app.
     if !push.web_address.is_empty() {
         let link = message_link::url(&push.web_address, push.message);
         let target = if push.is_test { push.web_address.clone() } else { link };
@@ -41,7 +53,10 @@ fn body(push: &Push, ntfy: &Ntfy, topic: &str, allows_text: bool) -> Value {
     body
 }
 
-/// The message's text is included only if both the operator (`allows_text`) and the user allow it.
+/// Builds the request for a push. `ntfy` has the user's options, and `endpoint` is the topic's URL.
+///
+/// ntfy can read the notification, so it has the message's author, room and text only if both the
+/// operator (`allows_text`) and the user (`ntfy.shows_text`) allow that.
 pub(super) fn request(
     push: &Push,
     ntfy: &Ntfy,

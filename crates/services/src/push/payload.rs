@@ -1,34 +1,47 @@
-//! The notification that the web app's service worker shows.
+//! Builds the content of a Web Push notification: the JSON that the web app's service worker shows
+//! (`web/src/service-worker/push.ts`), and the topic by which the push service merges pushes.
+//!
+//! The JSON has `title` and `body` in English. If one of them contains fixed words, `title_text` or
+//! `body_text` has the same as a *coded text*, which the service worker translates and prefers:
+//!
+//! ```text
+//! "title": "ann in tea",
+//! "title_text": { "code": "push-title", "args": { "author": "ann", "room": "tea" } }
+//! ```
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use chatty_core::event::Identity;
 use chatty_core::id::{Mid, RoomId};
-use chatty_core::types::push::Occasion;
-use chatty_core::types::push::{Push, Subscription};
+use chatty_core::types::push::{Occasion, Push, Subscription};
 use chatty_core::types::translatable::{Arg, Text};
 
-/// A topic has at most 32 characters (RFC 8030, section 5.4).
+/// The bytes in a topic. In Base64 they are the 32 characters that RFC 8030 allows (section 5.4).
 const TOPIC_BYTES: usize = 24;
 
-/// A text as the service worker translates it.
+/// Converts a text into a coded text. One without a code, such as what a user wrote, becomes a
+/// plain string.
 fn coded(text: &Text) -> serde_json::Value {
     let Some(code) = text.code() else { return text.to_string().into() };
     let args = text.args().iter().map(|(name, value)| match value {
+        // A file size stays a number, which the service worker formats.
         Arg::Bytes(bytes) => (name.clone(), serde_json::json!({ "bytes": bytes })),
         other => (name.clone(), other.to_string().into()),
     });
     serde_json::json!({ "code": code, "args": serde_json::Map::from_iter(args) })
 }
 
-/// The plaintext of a push.
+/// Returns the JSON of a push, before encryption. `includes_text` says whether the operator allows
+/// notifications to show the message's text.
 pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
     if push.is_test {
         return serde_json::json!({ "test": push.text }).to_string().into_bytes();
     }
     let Identity { room, account, mid } = push.message;
 
-    // The open app uses the same title and tag, so that one notification replaces the other.
+    // A notification replaces an earlier one with the same `tag`. While the web app is open, it
+    // shows notifications itself, with this same title and tag, so the user sees only one.
+    // `push.room` is the conversation's name, which is `None` for a direct message.
     let (title, tag) = match &push.room {
         Some(name) => (format!("{} in {name}", push.author), format!("#{room}")),
         None => (push.author.clone(), format!("@{account}")),
@@ -39,7 +52,28 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
         "title": title, "body": body, "tag": tag, "link": link, "time_ms": push.time_ms,
     });
 
-    // The service worker translates the fixed words.
+    // Each of these steps may overwrite what an earlier one has set.
+    add_coded_texts(&mut payload, push, includes_text);
+    if push.is_call {
+        payload["body_text"] = serde_json::json!({ "code": "push-call" });
+        // This keeps the notification on the screen until the user reacts.
+        payload["call"] = true.into();
+    }
+    if let Some(occasion) = push.occasion {
+        apply_occasion(&mut payload, occasion);
+    }
+
+    // An urgent message is pushed repeatedly, in rounds that are counted from 0.
+    if let Some(round) = push.urgent_round {
+        payload["urgent"] = true.into();
+        payload["round"] = round.into();
+    }
+    payload.to_string().into_bytes()
+}
+
+/// Adds `title_text` and `body_text`, each only if it has fixed words to translate.
+fn add_coded_texts(payload: &mut serde_json::Value, push: &Push, includes_text: bool) {
+    // The author's label is their name, with any addition such as "(bot)".
     if let Some(room) = &push.room {
         let args = serde_json::json!({ "author": coded(&push.author_label), "room": room });
         payload["title_text"] = serde_json::json!({ "code": "push-title", "args": args });
@@ -52,49 +86,51 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
     } else if push.summary.code().is_some() {
         payload["body_text"] = coded(&push.summary);
     }
-
-    if push.is_call {
-        payload["body_text"] = serde_json::json!({ "code": "push-call" });
-        payload["call"] = true.into();
-    }
-
-    if let Some(occasion) = push.occasion {
-        let (code, english) = if occasion == Occasion::Reminder {
-            ("push-reminder", "Reminder")
-        } else {
-            ("push-not-sent", "Your scheduled message was not sent")
-        };
-        payload["title"] = english.into();
-        payload["title_text"] = serde_json::json!({ "code": code });
-        payload["call"] = false.into();
-        if occasion == Occasion::NotSent {
-            payload["link"] = "/?saved=scheduled".into();
-        }
-    }
-
-    if let Some(round) = push.urgent_round {
-        payload["urgent"] = true.into();
-        payload["round"] = round.into();
-    }
-    payload.to_string().into_bytes()
 }
 
-/// The topic under which the push service keeps only a conversation's latest push. It differs for
-/// each subscription, so that the service can't tell who shares a room. An urgent
-/// message or a plan has its own, so that no ordinary one replaces it.
+/// Adapts the payload of a push that is not about a new message, but about something that the user
+/// has scheduled: a reminder, or a scheduled message that could not be sent.
+fn apply_occasion(payload: &mut serde_json::Value, occasion: Occasion) {
+    let (code, english) = if occasion == Occasion::Reminder {
+        ("push-reminder", "Reminder")
+    } else {
+        ("push-not-sent", "Your scheduled message was not sent")
+    };
+    payload["title"] = english.into();
+    payload["title_text"] = serde_json::json!({ "code": code });
+
+    // A reminder of a call's message does not mean that the call is starting.
+    payload["call"] = false.into();
+
+    // An unsent message has no link, so this opens the list of scheduled messages.
+    if occasion == Occasion::NotSent {
+        payload["link"] = "/?saved=scheduled".into();
+    }
+}
+
+/// Returns the topic of a push, or `None` if it must have none. Of the undelivered pushes with the
+/// same topic, the push service keeps only the latest.
+///
+/// The pushes of a room share one topic. If `own_topic_for` names a message, that message gets a
+/// topic of its own instead, so that no ordinary push replaces it.
 pub(super) fn topic(
     subscription: &Subscription,
     room: RoomId,
-    urgent: Option<Mid>,
+    own_topic_for: Option<Mid>,
 ) -> Option<String> {
+    // Google throttles pushes that have a topic.
+    if subscription.is_at_google() {
+        return None;
+    }
+
+    // The subscription's secret (`auth`) is part of the hash, so that the push service can't tell
+    // which users share a room.
     let mut hasher = blake3::Hasher::new_derive_key("chatty push topic");
     hasher.update(&subscription.auth).update(&room.to_bytes());
-    if let Some(mid) = urgent {
+    if let Some(mid) = own_topic_for {
         hasher.update(&mid.to_bytes());
     }
-    // Google throttles pushes that have a topic.
-    (!subscription.is_at_google())
-        .then(|| URL_SAFE_NO_PAD.encode(&hasher.finalize().as_bytes()[..TOPIC_BYTES]))
+    Some(URL_SAFE_NO_PAD.encode(&hasher.finalize().as_bytes()[..TOPIC_BYTES]))
 }
 
 #[cfg(test)]

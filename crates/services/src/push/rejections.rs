@@ -1,4 +1,8 @@
-//! Notices a push service that keeps rejecting this server's requests.
+//! Notices a push service that keeps rejecting this server's requests, for example because the
+//! server's clock or its contact address is wrong.
+//!
+//! The push sender records the outcome of each Web Push request here. The monitor asks whether any
+//! service has rejected too many in a row, and then reports a problem to the operator.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -7,32 +11,51 @@ use std::time::{Duration, Instant};
 use chatty_core::types::push::{Authority, PushOutcome};
 
 /// This many rejections in a row are a problem.
-const PROBLEM_FROM: u32 = 5;
-/// They are forgotten this long after the last one.
-const MEMORY: Duration = Duration::from_hours(24);
+const PROBLEM_THRESHOLD: u32 = 5;
+/// A service's rejections are forgotten this long after the last one.
+const FORGET_AFTER: Duration = Duration::from_hours(24);
 /// The maximum number of services that are tracked.
 const SERVICES_MAX: usize = 64;
 
-/// Each service's rejections in a row, and the time of the last. Clones share them.
+/// The current streak of rejections of each push service that has one. A service is identified by
+/// its host and port, an [`Authority`]. Clones share the streaks.
 #[derive(Clone, Default)]
-pub(crate) struct Rejections(Arc<Mutex<BTreeMap<Authority, (u32, Instant)>>>);
+pub(crate) struct Rejections(Arc<Mutex<BTreeMap<Authority, Streak>>>);
+
+/// The rejections by one service since it last accepted a push.
+struct Streak {
+    count: u32,
+    last_rejected_at: Instant,
+}
 
 impl Rejections {
+    /// Records the outcome of a request. An accepted push ends the service's streak, and a rejected
+    /// one extends it. Other outcomes, such as a timeout, change nothing.
     pub(super) fn record(&self, service: &Authority, outcome: PushOutcome, now: Instant) {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if matches!(outcome, PushOutcome::Accepted | PushOutcome::Rejected) {
-            let count = all.remove(service).map_or(0, |(count, _)| count);
-            if outcome == PushOutcome::Rejected && all.len() < SERVICES_MAX {
-                all.insert(service.clone(), (count.saturating_add(1), now));
+        let mut streaks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        match outcome {
+            PushOutcome::Accepted => {
+                streaks.remove(service);
             }
+            PushOutcome::Rejected => {
+                // The old entry is removed first, so the limit only keeps further services out.
+                let earlier_count = streaks.remove(service).map_or(0, |streak| streak.count);
+                if streaks.len() < SERVICES_MAX {
+                    let count = earlier_count.saturating_add(1);
+                    streaks.insert(service.clone(), Streak { count, last_rejected_at: now });
+                }
+            }
+            _ => {}
         }
     }
 
-    /// Whether a service keeps rejecting.
+    /// Forgets the streaks that are too old, and returns whether any service keeps rejecting.
     pub(crate) fn is_problem(&self, now: Instant) -> bool {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        all.retain(|_, (_, last)| now.saturating_duration_since(*last) < MEMORY);
-        all.values().any(|(count, _)| *count >= PROBLEM_FROM)
+        let mut streaks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        streaks.retain(|_, streak| {
+            now.saturating_duration_since(streak.last_rejected_at) < FORGET_AFTER
+        });
+        streaks.values().any(|streak| streak.count >= PROBLEM_THRESHOLD)
     }
 }
 
@@ -44,15 +67,15 @@ mod tests {
     fn problem_lasts_until_that_service_accepts_a_push() {
         let rejections = Rejections::default();
         let now = Instant::now();
-        let [one, other] =
+        let [rejecting, accepting] =
             ["one.example", "other.example"].map(|host| Authority::parse(host).unwrap());
-        for _ in 0..PROBLEM_FROM {
+        for _ in 0..PROBLEM_THRESHOLD {
             assert!(!rejections.is_problem(now));
-            rejections.record(&one, PushOutcome::Rejected, now);
-            rejections.record(&other, PushOutcome::Accepted, now);
+            rejections.record(&rejecting, PushOutcome::Rejected, now);
+            rejections.record(&accepting, PushOutcome::Accepted, now);
         }
         assert!(rejections.is_problem(now));
-        rejections.record(&one, PushOutcome::Accepted, now);
+        rejections.record(&rejecting, PushOutcome::Accepted, now);
         assert!(!rejections.is_problem(now));
     }
 }
