@@ -1,5 +1,11 @@
-//! The state of a login while the user is at the identity provider. The browser tab holds that
-//! state, encrypted, so that any server can finish the login.
+//! What a server must remember about a login while the user is at the OpenID Connect provider.
+//!
+//! Servers don't store this. The server that starts a login *seals* a [`PendingLogin`], which means
+//! that it encrypts it with the cluster's token key, and the browser tab keeps the result. The
+//! provider later sends the browser back with its *response*, a URL query such as
+//! `state=…&code=…`. The browser hands both to any server, which *opens* (decrypts) the login and
+//! takes the authorization code from the response. `provider.rs` exchanges that code for the user's
+//! identity.
 
 use std::time::{Duration, SystemTime};
 
@@ -15,33 +21,44 @@ use super::error::SsoError;
 
 /// How long a user has to log in at the provider.
 const VALID_FOR: Duration = Duration::from_mins(15);
-const PURPOSE: &str = "chatty 1 pending provider logins";
+/// The label from which the token key derives a separate key for sealed logins, so that no other
+/// encrypted value can pass as one.
+const ENCRYPTION_PURPOSE: &str = "chatty 1 pending provider logins";
 
+/// A login that has started and not yet finished. Its three random values tie what the provider
+/// sends to this one login.
 #[derive(Serialize, Deserialize)]
 pub(super) struct PendingLogin {
+    /// The URL that identifies the provider at which the login has started.
     issuer: String,
     expires: SystemTime,
+    /// The address in this chat to which the provider sends the browser back.
     pub(super) redirect: RedirectUrl,
+    /// OAuth's `state` parameter: a random value that the provider must repeat in its response.
     pub(super) state: CsrfToken,
+    /// A random value that the provider must repeat in the ID token, its signed statement of who
+    /// has logged in.
     pub(super) nonce: Nonce,
+    /// The random secret of PKCE (RFC 7636). The provider gets its hash, the challenge, when the
+    /// login starts. It then accepts the authorization code only together with the secret.
     pub(super) verifier: PkceCodeVerifier,
 }
 
 impl PendingLogin {
     pub(super) fn new(issuer: &str, redirect: RedirectUrl) -> Self {
-        Self {
-            issuer: issuer.to_owned(),
-            expires: SystemTime::now() + VALID_FOR,
-            redirect,
-            state: CsrfToken::new_random(),
-            nonce: Nonce::new_random(),
-            verifier: PkceCodeChallenge::new_random_sha256().1,
-        }
+        let expires = SystemTime::now() + VALID_FOR;
+        let state = CsrfToken::new_random();
+        let nonce = Nonce::new_random();
+        // The challenge is computed again from the verifier when it is needed.
+        let (_challenge, verifier) = PkceCodeChallenge::new_random_sha256();
+        Self { issuer: issuer.to_owned(), expires, redirect, state, nonce, verifier }
     }
 
-    /// Encrypts the login for the browser to keep.
+    /// Encrypts the login, and encodes it as a text for the browser to keep.
     pub(super) fn seal(&self, key: &TokenKey) -> Secret {
-        Secret::of(&key.encrypt(PURPOSE, &serde_json::to_vec(self).unwrap_or_default()))
+        let json = serde_json::to_vec(self).unwrap_or_default();
+        let encrypted = key.encrypt(ENCRYPTION_PURPOSE, &json);
+        Secret::of(&encrypted)
     }
 
     /// Decrypts a sealed login, and checks that it has not expired and is for this issuer.
@@ -51,9 +68,11 @@ impl PendingLogin {
         issuer: &str,
         now: SystemTime,
     ) -> Result<Self, SsoError> {
-        let bytes = sealed.bytes().and_then(|encrypted| key.decrypt(PURPOSE, &encrypted));
-        match bytes.and_then(|json| serde_json::from_slice::<Self>(&json).ok()) {
+        let json = sealed.bytes().and_then(|encrypted| key.decrypt(ENCRYPTION_PURPOSE, &encrypted));
+        let login = json.and_then(|json| serde_json::from_slice::<Self>(&json).ok());
+        match login {
             Some(login) if now < login.expires && login.issuer == issuer => Ok(login),
+            // A login also counts as expired if the operator has changed the provider meanwhile.
             Some(_) => Err(InvalidState.error("this login has expired; start again")),
             None => {
                 Err(InvalidState.error("no login is in progress in this browser tab; start again"))
@@ -61,33 +80,36 @@ impl PendingLogin {
         }
     }
 
-    /// Takes the code from the query with which the provider sent the browser back.
+    /// Returns the authorization code in `query`, which is the provider's response. Fails if the
+    /// response is not for this login, or if the provider has refused the login.
     pub(super) fn code_in(&self, query: &str) -> Result<AuthorizationCode, SsoError> {
-        let field = |name: &str| {
-            let found = form_urlencoded::parse(query.as_bytes()).find(|(key, _)| key == name);
-            found.map(|(_, value)| value.into_owned())
+        let parameter = |name: &str| {
+            let pair = form_urlencoded::parse(query.as_bytes()).find(|(key, _)| key == name);
+            pair.map(|(_, value)| value.into_owned())
         };
-        if field("state").as_ref() != Some(self.state.secret()) {
+
+        if parameter("state").as_ref() != Some(self.state.secret()) {
             return Err(
                 InvalidState.error("the response has the state of another login; start again")
             );
         }
 
         // A provider that names itself in the response must be the expected one (RFC 9207).
-        if field("iss").is_some_and(|issuer| issuer != self.issuer) {
+        if parameter("iss").is_some_and(|issuer| issuer != self.issuer) {
             return Err(InvalidToken.error("the response comes from another issuer"));
         }
 
-        if let Some(error) = field("error") {
-            // Errors such as `login_required` mean that a silent login needs the user after all.
+        if let Some(error) = parameter("error") {
+            // Errors such as `login_required` mean that the provider was asked to show no page, but
+            // needs the user's input.
             let kind = if error.ends_with("_required") { InteractionRequired } else { Refused };
-            let details = field("error_description")
+            let details = parameter("error_description")
                 .map(|description| format!(": {description}"))
                 .unwrap_or_default();
             return Err(kind.error(format!("the provider refused the login with {error}{details}")));
         }
 
-        field("code")
+        parameter("code")
             .map(AuthorizationCode::new)
             .ok_or_else(|| Refused.error("the provider sent no code"))
     }
@@ -101,11 +123,13 @@ mod tests {
     fn login_opens_only_in_time_and_with_its_cluster_and_issuer() {
         let redirect = RedirectUrl::new("https://chat.example.org/sso/callback".into()).unwrap();
         let sealed = PendingLogin::new("a", redirect).seal(&TokenKey::new([1; 32]));
-        let opens = |key: u8, issuer: &str, minutes: u64| {
-            let now = SystemTime::now() + Duration::from_mins(minutes);
-            PendingLogin::open(&sealed, &TokenKey::new([key; 32]), issuer, now).is_ok()
+        let opens = |key_byte: u8, issuer: &str, minutes_later: u64| {
+            let now = SystemTime::now() + Duration::from_mins(minutes_later);
+            PendingLogin::open(&sealed, &TokenKey::new([key_byte; 32]), issuer, now).is_ok()
         };
         assert!(opens(1, "a", 14));
+
+        // Too late, with another cluster's key, and for another issuer.
         assert_eq!([opens(1, "a", 16), opens(2, "a", 0), opens(1, "b", 0)], [false; 3]);
     }
 }
