@@ -1,4 +1,11 @@
-//! Access to the console, to systemd and to other hosts.
+//! Helpers with which a server and its commands use the operating system and the network.
+//!
+//! - [`console`] prints on standard output and standard error.
+//! - [`hosts`] tells private host names and addresses from public ones.
+//! - [`http_client`] makes outgoing HTTP requests.
+//! - `memory` finds out how much memory the server may use.
+//! - [`systemd`] tells systemd that the server is ready, and marks log lines for its journal.
+//! - [`probe`] tests whether a chatty server listens at an address.
 
 pub mod console;
 pub mod hosts;

@@ -1,44 +1,72 @@
-//! Finds out how much memory a server may count on, from Linux's `/proc` and control groups. The
-//! server fits its limits into that budget.
+//! Finds out how much memory a server may count on. The server fits its limits into that *budget*.
+//!
+//! The budget is half of the machine's memory, or less if a *control group* limits the process.
+//! Control groups are the Linux feature with which containers and systemd limit memory. They form a
+//! tree of folders under `/sys/fs/cgroup`. There are two versions, whose files differ, and a
+//! machine can use both at once.
 
 use std::fs;
 use std::path::Path;
 
-/// The budget in bytes: the limit of this process's control group, or half of the machine's memory
-/// if that is less.
+/// Returns the budget in bytes, or `u64::MAX` if neither the machine's memory nor a limit is known.
 pub(crate) fn budget() -> u64 {
     budget_under(Path::new("/"))
 }
 
-/// Computes the budget from the files under `root`, which tests can replace.
+/// Computes the budget from the files under `root`, which is `/` except in tests.
 fn budget_under(root: &Path) -> u64 {
-    let read = |file: &Path| fs::read_to_string(root.join(file)).unwrap_or_default();
-    let half_machine = read("proc/meminfo".as_ref()).lines().find_map(|line| {
-        let kib = line.strip_prefix("MemTotal:")?.trim_end_matches("kB").trim();
-        Some(kib.parse::<u64>().ok()? * 1024 / 2)
-    });
-    let groups = read("proc/self/cgroup".as_ref());
+    let mut limits = Vec::new();
+    if let Some(bytes) = machine_memory_bytes(root) {
+        limits.push(bytes / 2);
+    }
+    limits.extend(control_group_limits(root));
+    limits.into_iter().min().unwrap_or(u64::MAX)
+}
 
-    let mut limits: Vec<_> = half_machine.into_iter().collect();
-    for line in groups.lines() {
-        // A line has the form `ID:CONTROLLERS:/GROUP`.
+/// Reads the size of the machine's memory from a line such as `MemTotal:  8048576 kB`.
+fn machine_memory_bytes(root: &Path) -> Option<u64> {
+    let meminfo = read_or_empty(&root.join("proc/meminfo"));
+    meminfo.lines().find_map(|line| {
+        let kib = line.strip_prefix("MemTotal:")?.trim_end_matches("kB").trim();
+        Some(kib.parse::<u64>().ok()? * 1024)
+    })
+}
+
+/// Returns the memory limits, in bytes, of all control groups that contain this process.
+fn control_group_limits(root: &Path) -> Vec<u64> {
+    let memberships = read_or_empty(&root.join("proc/self/cgroup"));
+
+    let mut limits = Vec::new();
+    for line in memberships.lines() {
+        // A line has the form `ID:CONTROLLERS:/GROUP`, such as `4:memory:/docker/1`. A controller
+        // is the kind of resource that is limited.
         let Some((_id, rest)) = line.split_once(':') else { continue };
         let Some((controllers, group)) = rest.split_once(":/") else { continue };
 
-        // Version 2 of control groups names no controllers, and version 1 has a line for memory.
-        let (mount, file) = match controllers {
+        let (mount_point, limit_file) = match controllers {
+            // Version 2 has a single line, which names no controllers.
             "" => ("sys/fs/cgroup", "memory.max"),
+            // Version 1 has a separate line for memory.
             "memory" => ("sys/fs/cgroup/memory", "memory.limit_in_bytes"),
             _ => continue,
         };
 
-        // The limits of all parent groups apply too. That includes the top one, which is where a
-        // container sees its own group, whatever its name.
-        let files =
-            Path::new(group).ancestors().map(|ancestor| Path::new(mount).join(ancestor).join(file));
-        limits.extend(files.filter_map(|file| read(&file).trim().parse::<u64>().ok()));
+        // The limits of all parent groups apply too. The last ancestor is the mount point itself.
+        // A container finds its own group's files there, whatever the group is called.
+        for ancestor in Path::new(group).ancestors() {
+            let text = read_or_empty(&root.join(mount_point).join(ancestor).join(limit_file));
+            // A missing file sets no limit, and neither does the word `max`.
+            if let Ok(bytes) = text.trim().parse::<u64>() {
+                limits.push(bytes);
+            }
+        }
     }
-    limits.into_iter().min().unwrap_or(u64::MAX)
+    limits
+}
+
+/// Returns the text of a file, or an empty string if the file can't be read.
+fn read_or_empty(path: &Path) -> String {
+    fs::read_to_string(path).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -48,19 +76,21 @@ mod tests {
     #[test]
     fn smallest_limit_counts_in_both_versions_of_control_groups() {
         let root = tempfile::tempdir().unwrap();
-        let with = |file: &str, text: &str| {
+
+        // Adds a file to those of the earlier calls, and returns the new budget.
+        let budget_with = |file: &str, text: &str| {
             let file = root.path().join(file);
             fs::create_dir_all(file.parent().unwrap()).unwrap();
             fs::write(file, text).unwrap();
             budget_under(root.path())
         };
         assert_eq!(
-            with("proc/self/cgroup", "4:memory:/docker/1\n0::/system.slice/chatty\n"),
+            budget_with("proc/self/cgroup", "4:memory:/docker/1\n0::/system.slice/chatty\n"),
             u64::MAX
         );
-        assert_eq!(with("proc/meminfo", "MemTotal:           8 kB\nMemFree: 1 kB\n"), 4096);
-        assert_eq!(with("sys/fs/cgroup/system.slice/chatty/memory.max", "max\n"), 4096);
-        assert_eq!(with("sys/fs/cgroup/system.slice/memory.max", "3000\n"), 3000);
-        assert_eq!(with("sys/fs/cgroup/memory/memory.limit_in_bytes", "2000\n"), 2000);
+        assert_eq!(budget_with("proc/meminfo", "MemTotal:           8 kB\nMemFree: 1 kB\n"), 4096);
+        assert_eq!(budget_with("sys/fs/cgroup/system.slice/chatty/memory.max", "max\n"), 4096);
+        assert_eq!(budget_with("sys/fs/cgroup/system.slice/memory.max", "3000\n"), 3000);
+        assert_eq!(budget_with("sys/fs/cgroup/memory/memory.limit_in_bytes", "2000\n"), 2000);
     }
 }
