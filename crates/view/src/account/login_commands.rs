@@ -1,7 +1,15 @@
-//! The login commands that take two steps:
+//! The state machine of the two login dialogues that take two commands each.
 //!
-//! - `/login` and then `/verify CODE`, for an account with a second factor
-//! - `/approve CODE` and then `/approve yes`, to log in another device that shows the code
+//! - To log in to an account with a second factor, the user enters `/login NAME PASS`. The server
+//!   refuses that for lack of a code, so the user is asked for `/verify CODE`, which repeats the
+//!   login with the code. The steps are `Checking`, `NeedsCode`, and `Checking` again.
+//! - To log in a new device without a password, the user enters `/approve CODE` on this device,
+//!   with the code that the new one shows. They are shown the new device's name, and confirm with
+//!   `/approve yes`. The steps are `DeviceFound` and `Confirming`.
+//!
+//! The account holds one [`LoginStep`], so only one dialogue is in progress at a time. The module
+//! `user_commands` starts the commands, and the view reports inputs and responses to the `on_…`
+//! methods.
 
 use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::approval::{ApproveDevice, FindApproval, WaitingDevice};
@@ -19,27 +27,30 @@ use crate::session::Session;
 use crate::tr;
 use crate::translation::translate;
 
-/// How far one of these commands has got.
+/// The current step of a `/login` or `/approve` dialogue.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum LoginStep {
+    /// No dialogue is in progress.
     #[default]
     Idle,
     /// A server is checking this login.
     Checking(Login),
-    /// The user has been asked for a code.
+    /// The user has been asked for a second factor's code, with which this login will be repeated.
     NeedsCode(Login),
-    /// The name of a waiting device has arrived. The response that follows says which code it has.
-    Found(String),
-    /// The user has been asked whether to approve this device.
+    /// An update has named the device that `/approve CODE` looks up. The update lacks the code, so
+    /// this step waits for the request's response, with which the view passes the code back.
+    DeviceFound { name: String },
+    /// The user has been asked whether to approve the device that has this code and name.
     Confirming { code: String, name: String },
 }
 
 impl LoginStep {
-    /// Forgets the password or the device, unless this input answers the question about it.
+    /// Cancels a dialogue that is waiting for the user's answer, if they enter anything else. That
+    /// forgets the password, or the device to approve.
     pub(crate) fn on_input(&mut self, input: &ParsedInput) {
         let keeps_step = match self {
             // These steps wait for the server, not for the user.
-            Self::Checking(_) | Self::Found(_) => true,
+            Self::Checking(_) | Self::DeviceFound { .. } => true,
             Self::NeedsCode(_) => matches!(input, ParsedInput::Account(AccountCommand::Verify(_))),
             Self::Confirming { .. } => {
                 matches!(input, ParsedInput::Account(AccountCommand::Approve(_)))
@@ -51,13 +62,17 @@ impl LoginStep {
         }
     }
 
-    /// Whether the login was refused only for lack of a code, which is no error.
+    /// Whether a `/login` was refused only because it needs a second factor's code. That refusal is
+    /// not shown as an error, because the user is asked for the code instead.
     pub(super) fn lacks_code(&self, session: &Session) -> bool {
         matches!(self, Self::Checking(_))
             && session.client().login_refusal() == Some(ErrorReason::CodeRequired)
     }
 
-    /// Asks for a code if the login that has just ended needs one.
+    /// Handles the outcome of a login, and asks for a code if that was missing or wrong.
+    ///
+    /// The client attaches after either outcome: to the new account if the login has succeeded, and
+    /// to the previous account if it was refused.
     pub(crate) fn on_attached(
         &mut self,
         composer: &mut Composer,
@@ -70,11 +85,13 @@ impl LoginStep {
             *self = Self::NeedsCode(login.clone());
             ask_for_code(composer, conversations, session);
         } else if !session.client().is_logging_in() {
+            // The login has succeeded, or has failed for a reason that no code would fix.
             *self = Self::Idle;
         }
     }
 
-    /// Repeats the login with a code.
+    /// Runs `/verify`: repeats the login with a second factor's code. If `code` is `None`, the user
+    /// is asked for one again.
     pub(super) fn verify(
         &mut self,
         code: Option<Secret>,
@@ -91,7 +108,10 @@ impl LoginStep {
         };
 
         let Some(code) = code else { return ask_for_code(composer, conversations, session) };
-        let request = LoginWithCode::new(login.clone(), code, None);
+
+        // This request could also change how the account logs in, which `/verify` never does.
+        let login_change = None;
+        let request = LoginWithCode::new(login.clone(), code, login_change);
         match composer.log_in(login.name.clone(), &request, conversations, session) {
             Ok(()) => *self = Self::Checking(login.clone()),
             Err(failure) => {
@@ -100,35 +120,40 @@ impl LoginStep {
         }
     }
 
-    /// Looks up a code, or approves the device that was looked up.
-    pub(super) fn approve(&mut self, conv: ConversationId, typed: String, session: &mut Session) {
-        match std::mem::take(self) {
-            Self::Confirming { code, name } if typed.eq_ignore_ascii_case("yes") => {
+    /// Runs `/approve`. The argument `yes` approves the device that the user was asked about. In
+    /// any other case, the argument is a code, and the device that shows it is looked up.
+    pub(super) fn approve(
+        &mut self,
+        conv: ConversationId,
+        argument: String,
+        session: &mut Session,
+    ) {
+        let previous_step = std::mem::take(self);
+        match previous_step {
+            Self::Confirming { code, name } if argument.eq_ignore_ascii_case("yes") => {
                 let text = tr!("view-approve-done", "Approved {name}.", name);
-                session.request_feature(
-                    conv,
-                    RequestPurpose::Done(text),
-                    &ApproveDevice::new(code),
-                );
+                let show_on_success = RequestPurpose::Done(text);
+                session.request_feature(conv, show_on_success, &ApproveDevice::new(code));
             }
             _ => {
-                let request = FindApproval::new(typed.clone());
-                session.request_feature(
-                    conv,
-                    RequestPurpose::AccountLookup(AccountCommand::Approve(typed)),
-                    &request,
-                );
+                // The device's name arrives in `on_update`. The response then leads to
+                // `on_device_found`, with the code that is stored in the purpose.
+                let request = FindApproval::new(argument.clone());
+                let purpose = RequestPurpose::AccountLookup(AccountCommand::Approve(argument));
+                session.request_feature(conv, purpose, &request);
             }
         }
     }
 
+    /// Records the name of a device that waits for approval. Any other update is ignored.
     pub(super) fn on_update(&mut self, update: &RawUpdate) {
         if let Some(device) = WaitingDevice::read(update) {
-            *self = Self::Found(device.name);
+            *self = Self::DeviceFound { name: device.name };
         }
     }
 
-    /// Asks whether to approve the device that shows this code.
+    /// Handles the response to `/approve CODE`: asks the user whether to approve the device that
+    /// shows `code`.
     pub(super) fn on_device_found(
         &mut self,
         conv: ConversationId,
@@ -136,17 +161,19 @@ impl LoginStep {
         conversations: &mut Conversations,
         session: &Session,
     ) {
-        let Self::Found(name) = std::mem::take(self) else { return };
+        let Self::DeviceFound { name } = std::mem::take(self) else { return };
         let text = tr!(
             "view-approve-question",
             "This gives “{name}” full access to your account. Never approve a code that someone sent you. If it is your device, enter /approve yes.",
             name
         );
+        // The question is a warning, so it is shown in the style of an error.
         conversations.show_note(conv, EntryKind::Error, text, session);
         *self = Self::Confirming { code, name };
     }
 }
 
+/// Asks the user for a second factor's code, and starts a `/verify` command in their draft.
 fn ask_for_code(composer: &mut Composer, conversations: &mut Conversations, session: &Session) {
     let text = tr!(
         "view-verify-prompt",
