@@ -1,8 +1,20 @@
 //! Sends what a user does with an app, at most once, and tells them if it didn't arrive.
 //!
-//! An interaction is a command, a click, a shortcut or the use of a modal or App Home. Each carries
-//! a [`Trigger`]: an ID, the only server that may accept it, and a deadline. The app's
-//! acknowledgement, and any modal that it opens, refer to that ID.
+//! An *interaction* is a slash command, a click, a shortcut (an app's menu item), or a *gesture*:
+//! using a control, or submitting or closing a modal. A *modal* is an app's dialog, and is called a
+//! *form* while it is open here. An *App Home* is an app's own page. An [`AppView`] is the content
+//! of either, or the blocks of a private reply.
+//!
+//! Each interaction carries a [`Trigger`]: an ID, the only server that may accept it, and a
+//! deadline. `send_interaction` sends it, and records it under that ID. Then:
+//!
+//! 1. The app acknowledges the ID. If the server refuses the request, or no acknowledgement comes
+//!    in time, the user is shown an error.
+//! 2. For some seconds longer, the app can use the ID to open one modal.
+//! 3. `expire` forgets the interaction.
+//!
+//! Every `Err(String)` in this file is a message for the user. A gesture comes with `values`, which
+//! has a list for each control of the layout: what the user has entered or chosen there.
 
 use std::time::Duration;
 
@@ -25,98 +37,140 @@ use crate::session::{NO_CONVERSATION, Session, room_of};
 use crate::tr;
 use crate::translation::translate;
 
-/// How long an acknowledgement may take to come back.
-const ACKNOWLEDGEMENT_LIMIT: Duration = Duration::from_millis(INTERACTION_MS + 1000);
-/// How long after an interaction a modal that it opens may take to arrive.
-const TRIGGER_LIMIT: Duration = Duration::from_millis(INTERACTION_MS + TRIGGER_MS + 1000);
+/// The time that the limits below allow for an app's answer to travel back to this client.
+const RETURN_TRIP_MS: u64 = 1000;
+/// How long after an interaction its acknowledgement may arrive. The interaction itself has
+/// `INTERACTION_MS` to reach the app.
+const ACKNOWLEDGEMENT_LIMIT: Duration = Duration::from_millis(INTERACTION_MS + RETURN_TRIP_MS);
+/// How long after an interaction a modal may arrive. The app has `TRIGGER_MS` to open it.
+const MODAL_LIMIT: Duration = Duration::from_millis(INTERACTION_MS + TRIGGER_MS + RETURN_TRIP_MS);
 
-/// Where a user did something, and so where they are told of a failure.
+/// Where the user has started an interaction, and so where they are told of its failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Origin {
+pub(super) enum StartedIn {
+    /// A command, a shortcut, or a control of an entry in this conversation.
     Conversation(ConversationId),
+    /// A gesture in the modal with this ID.
     Form(Mid),
+    /// A gesture in the open App Home.
     Home,
-    /// The user opened the App Home. The app answers by publishing the page.
-    HomeOpened,
+    /// The opening of an App Home. The app answers by sending the page.
+    HomeOpening,
 }
 
-/// Something that was sent to an app.
+/// An interaction that was sent, and that its app can still answer.
 #[derive(Clone, Debug)]
-pub(super) struct Sent {
+pub(super) struct SentInteraction {
     app: AccountId,
-    name: String,
-    origin: Origin,
-    at: Time,
+    /// The app's nickname, for error messages.
+    app_name: String,
+    started_in: StartedIn,
+    sent_at: Time,
     /// Whether the user is still waiting for the app, and must be told of a failure.
-    pub(super) is_awaited: bool,
-    /// Cleared once the app has opened a modal, because a trigger opens only one.
+    is_awaited: bool,
+    /// Whether the app may open a modal in response. One interaction can open only one.
     can_open_modal: bool,
 }
 
-impl Sent {
+impl SentInteraction {
+    /// When [`Apps::expire`] next has to act: to report a timeout if the interaction is still
+    /// awaited, and otherwise to forget it.
     pub(super) fn deadline(&self) -> Time {
-        self.at + if self.is_awaited { ACKNOWLEDGEMENT_LIMIT } else { TRIGGER_LIMIT }
+        let limit = if self.is_awaited { ACKNOWLEDGEMENT_LIMIT } else { MODAL_LIMIT };
+        self.sent_at + limit
     }
 }
 
 /// The error message for an entry that was edited or removed after the user saw it.
-fn changed() -> String {
+fn entry_changed_error() -> String {
     tr!("view-button-changed", "That message has changed. Read it again before you click.")
 }
 
+/// The account and nickname of the app that has written an entry.
 fn author(entry: &RawEntry) -> Result<(AccountId, String), String> {
-    entry.who.clone().ok_or_else(changed)
+    entry.who.clone().ok_or_else(entry_changed_error)
+}
+
+/// Finds an entry, provided that it is unchanged since the user saw it. `seen_edit` is the ID of
+/// the edit that they saw, or `None` if they saw the original.
+fn unchanged_entry(
+    conv: ConversationId,
+    id: EntryId,
+    seen_edit: Option<Mid>,
+    conversations: &Conversations,
+) -> Result<&RawEntry, String> {
+    let entry = conversations.get(&conv).and_then(|conversation| conversation.entry(id));
+    entry.filter(|entry| entry.edit == seen_edit).ok_or_else(entry_changed_error)
 }
 
 impl Apps {
-    /// Sends the request that `request` builds from a new trigger, and returns the ID of the
-    /// trigger.
-    pub(super) fn interact<F: Feature>(
+    /// Sends an interaction to an app, and starts to wait for its acknowledgement. `build_request`
+    /// makes the request from a new trigger. Returns the trigger's ID, or an error while offline.
+    pub(super) fn send_interaction<F: Feature>(
         &mut self,
-        origin: Origin,
-        (app, name): (AccountId, String),
-        request: impl FnOnce(Trigger) -> F,
+        started_in: StartedIn,
+        (app, app_name): (AccountId, String),
+        build_request: impl FnOnce(Trigger) -> F,
         session: &mut Session,
     ) -> Result<u64, String> {
         let offline = || tr!("view-app-offline", "You are not connected, so nothing was sent.");
         let server = session.client().server().cloned().ok_or_else(offline)?;
         let now_ms = session.clock_ms();
 
-        // All of the user's devices get the acknowledgement, so the number must differ from theirs.
-        let id = (self.last_id + 1).max(now_ms * 1000);
-        self.last_id = id;
-        let at = session.now();
-        let sent = Sent { app, name, origin, at, is_awaited: true, can_open_modal: true };
-        self.sent.insert(id, sent);
+        // All of the user's devices get the acknowledgement, so the ID must differ from the IDs
+        // that they use. It is therefore the time in microseconds, or higher if that is needed to
+        // exceed this device's last ID.
+        let trigger_id = (self.last_trigger_id + 1).max(now_ms * 1000);
+        self.last_trigger_id = trigger_id;
 
-        let conv = if let Origin::Conversation(conv) = origin { conv } else { NO_CONVERSATION };
-        let request = request(Trigger::new(id, server, now_ms + INTERACTION_MS));
-        session.request_feature(conv, RequestPurpose::Interaction(id), &request);
-        Ok(id)
+        let sent = SentInteraction {
+            app,
+            app_name,
+            started_in,
+            sent_at: session.now(),
+            is_awaited: true,
+            can_open_modal: true,
+        };
+        self.sent.insert(trigger_id, sent);
+
+        let conv = match started_in {
+            StartedIn::Conversation(conv) => conv,
+            _ => NO_CONVERSATION,
+        };
+        let deadline_ms = now_ms + INTERACTION_MS;
+        let request = build_request(Trigger::new(trigger_id, server, deadline_ms));
+        session.request_feature(conv, RequestPurpose::Interaction(trigger_id), &request);
+        Ok(trigger_id)
     }
 
     /// Shows an error message where the user started the interaction.
-    pub(super) fn fail(
+    pub(super) fn show_failure(
         &mut self,
-        origin: Origin,
+        started_in: StartedIn,
         text: String,
         conversations: &mut Conversations,
         session: &Session,
     ) {
-        match origin {
-            Origin::Conversation(conv) => {
+        match started_in {
+            StartedIn::Conversation(conv) => {
                 conversations.show_note(conv, EntryKind::Error, text, session)
             }
-            Origin::Form(id) => {
-                if let Some(form) = self.views.form_mut(id) {
+            StartedIn::Form(modal_id) => {
+                if let Some(form) = self.views.form_mut(modal_id) {
                     form.is_submitting = false;
                     form.error = Some(text);
                 }
             }
-            Origin::Home | Origin::HomeOpened => {
-                // Opening the App Home has succeeded if the page has arrived.
+            StartedIn::Home => {
+                if let Some(home) = &mut self.views.home {
+                    home.error = Some(text);
+                }
+            }
+            StartedIn::HomeOpening => {
+                // An opening stays awaited until it times out, even if it has succeeded. It has
+                // failed only if the page is still missing.
                 if let Some(home) = &mut self.views.home
-                    && (origin == Origin::Home || home.view.is_none())
+                    && home.view.is_none()
                 {
                     home.error = Some(text);
                 }
@@ -124,42 +178,49 @@ impl Apps {
         }
     }
 
+    /// Tells the user that a server has refused their interaction.
     pub(crate) fn on_refused(
         &mut self,
-        id: u64,
+        trigger_id: u64,
         failure: &Failure,
         conversations: &mut Conversations,
         session: &Session,
     ) {
-        // Ignore the refusal of an interaction that is no longer awaited. The first server may have
-        // passed it on before a second one refused it.
-        if let Some(sent) = self.sent.get_mut(&id).filter(|sent| sent.is_awaited) {
+        // Ignore the refusal of an interaction that is no longer awaited. After a reconnect, a
+        // second server may refuse what the first one has already passed on to the app.
+        if let Some(sent) = self.sent.get_mut(&trigger_id)
+            && sent.is_awaited
+        {
             sent.is_awaited = false;
-            let origin = sent.origin;
-            self.fail(origin, translate(failure), conversations, session);
+            let started_in = sent.started_in;
+            self.show_failure(started_in, translate(failure), conversations, session);
         }
     }
 
     /// Reports the interactions that were not acknowledged in time, and forgets those that can no
-    /// longer be answered. Returns whether it reported any.
+    /// longer be answered. Returns whether any timed out, so that the screen may have changed.
     pub(crate) fn expire(
         &mut self,
         now: Time,
         conversations: &mut Conversations,
         session: &Session,
     ) -> bool {
-        let mut late = Vec::new();
-        for sent in self.sent.values_mut().filter(|sent| sent.is_awaited && sent.deadline() <= now)
-        {
-            sent.is_awaited = false;
-            late.push((sent.origin, sent.name.clone()));
+        let mut timed_out = Vec::new();
+        for sent in self.sent.values_mut() {
+            if sent.is_awaited && sent.deadline() <= now {
+                sent.is_awaited = false;
+                timed_out.push((sent.started_in, sent.app_name.clone()));
+            }
         }
 
+        // Clearing `is_awaited` has moved those deadlines to `MODAL_LIMIT`, so an interaction that
+        // has just timed out can still open a modal.
         self.sent.retain(|_, sent| now < sent.deadline());
-        let has_news = !late.is_empty();
-        for (origin, name) in late {
-            let text = match origin {
-                Origin::HomeOpened => {
+
+        let has_timeouts = !timed_out.is_empty();
+        for (started_in, name) in timed_out {
+            let text = match started_in {
+                StartedIn::HomeOpening => {
                     tr!("view-home-missing", "{name} has not sent its page. Try again later.", name)
                 }
                 _ => tr!(
@@ -168,11 +229,13 @@ impl Apps {
                     name
                 ),
             };
-            self.fail(origin, text, conversations, session);
+            self.show_failure(started_in, text, conversations, session);
         }
-        has_news
+        has_timeouts
     }
 
+    /// Handles a view that an app has sent: the blocks of a private reply, a new modal, or a new
+    /// version of an open modal or App Home.
     pub(super) fn on_view(
         &mut self,
         view: AppView,
@@ -180,9 +243,13 @@ impl Apps {
         session: &Session,
     ) {
         match view.content.place.clone() {
-            ViewPlace::Reply(id) => Self::add_to_reply(view, id, conversations, session),
+            ViewPlace::Reply(reply_id) => {
+                Self::add_blocks_to_reply(view, reply_id, conversations, session)
+            }
+            // A modal with a trigger ID is a new one. It opens only in response to an interaction
+            // that this device has sent to that app.
             ViewPlace::Modal(modal) if modal.trigger.is_some() => {
-                let sent = modal.trigger.and_then(|trigger| self.sent.get_mut(&trigger));
+                let sent = modal.trigger.and_then(|trigger_id| self.sent.get_mut(&trigger_id));
                 let Some(sent) = sent else { return };
                 if sent.app != view.app || !sent.can_open_modal {
                     return;
@@ -190,8 +257,9 @@ impl Apps {
 
                 sent.can_open_modal = false;
                 if self.has_forms {
-                    let here = conversations.active_id().map(|conv| room_of(conv, session.me()));
-                    self.views.open(view, modal, here);
+                    let active_room =
+                        conversations.active_id().map(|conv| room_of(conv, session.me()));
+                    self.views.open(view, modal, active_room);
                 } else {
                     let text = tr!(
                         "view-form-needs-web",
@@ -205,7 +273,11 @@ impl Apps {
         }
     }
 
-    /// Clicks a button or a choice of the active conversation.
+    /// Clicks a button or a menu's choice in an entry of `conv`.
+    ///
+    /// The app may have attached a question that the user must confirm. `is_confirmed` says that
+    /// the front end has already asked it. Otherwise the first click returns the question as its
+    /// error, and a second click on the same target confirms it.
     pub(super) fn click(
         &mut self,
         conv: ConversationId,
@@ -214,53 +286,48 @@ impl Apps {
         conversations: &Conversations,
         session: &mut Session,
     ) -> Result<(), String> {
-        let entry = Self::entry(conv, click.entry, click.edit, conversations)?;
-        let target =
-            blocks::targets(entry).into_iter().nth(click.index.into()).ok_or_else(changed)?;
+        let entry = unchanged_entry(conv, click.entry, click.edit, conversations)?;
+        let target = blocks::targets(entry).into_iter().nth(click.index.into());
+        let target = target.ok_or_else(entry_changed_error)?;
 
-        // The first click shows the question, and a second click on the same button confirms it.
         let needs_confirmation = !target.question.is_empty() && !is_confirmed;
-        if needs_confirmation && self.confirming != Some(click) {
-            self.confirming = Some(click);
+        let is_second_click = self.unconfirmed_click == Some(click);
+        if needs_confirmation && !is_second_click {
+            self.unconfirmed_click = Some(click);
             return Err(tr!(
                 "view-button-confirm",
                 "{question} Do it again to confirm.",
                 question = target.question
             ));
         }
+        self.unconfirmed_click = None;
 
-        self.confirming = None;
+        // In a layout, a click is a gesture. The clicked control's value is the choice, or nothing
+        // for a button. All other controls keep their initial values.
         if let Some(layout) = &entry.layout {
             let mut values: Vec<_> =
                 layout.controls().map(|control| control.initial.clone()).collect();
-            values[target.index] = target.choice.into_iter().collect::<Vec<_>>();
-            let gesture = Gesture::Control(target.index as u16);
-            return self.use_in_entry(conv, entry, gesture, values, session);
+            values[target.control_index] = target.choice.into_iter().collect::<Vec<_>>();
+            let gesture = Gesture::Control(target.control_index as u16);
+            return self.send_entry_gesture(conv, entry, gesture, values, session);
         }
 
-        let source = match (&entry.private, entry.message()) {
-            (Some(reply), _) => ButtonSource::Private(reply.clone()),
-            (None, message) => {
-                let message = message.ok_or_else(changed)?;
+        // The entry has only a list of buttons. No server stores a private reply, so the request
+        // must contain it.
+        let source = match &entry.private {
+            Some(reply) => ButtonSource::Private(reply.clone()),
+            None => {
+                let message = entry.message().ok_or_else(entry_changed_error)?;
                 ButtonSource::Message(message.in_room(room_of(conv, session.me())), click.edit)
             }
         };
         let request = |trigger| ClickButton::new(trigger, source, click.index);
-        self.interact(Origin::Conversation(conv), author(entry)?, request, session).map(drop)
+        self.send_interaction(StartedIn::Conversation(conv), author(entry)?, request, session)?;
+        Ok(())
     }
 
-    /// Finds an entry, provided that `edit` is still its latest edit.
-    fn entry(
-        conv: ConversationId,
-        id: EntryId,
-        edit: Option<Mid>,
-        conversations: &Conversations,
-    ) -> Result<&RawEntry, String> {
-        let entry = conversations.get(&conv).and_then(|conversation| conversation.entry(id));
-        entry.filter(|entry| entry.edit == edit).ok_or_else(changed)
-    }
-
-    fn use_in_entry(
+    /// Sends a gesture in the layout of an entry, which is a message or a private reply.
+    fn send_entry_gesture(
         &mut self,
         conv: ConversationId,
         entry: &RawEntry,
@@ -268,113 +335,141 @@ impl Apps {
         values: Vec<Vec<String>>,
         session: &mut Session,
     ) -> Result<(), String> {
-        let source = match (&entry.private_view, entry.message()) {
-            (Some(view), _) => ControlSource::View(view.clone()),
-            (None, message) => {
-                let message = message.ok_or_else(changed)?;
+        let source = match &entry.private_view {
+            Some(view) => ControlSource::View(view.clone()),
+            None => {
+                let message = entry.message().ok_or_else(entry_changed_error)?;
                 ControlSource::Message(message.in_room(room_of(conv, session.me())), entry.edit)
             }
         };
-        let request = |trigger| UseControl::new(trigger, source, gesture, values, Vec::new());
-        self.interact(Origin::Conversation(conv), author(entry)?, request, session).map(drop)
+        let modals_below = Vec::new();
+        let request = |trigger| UseControl::new(trigger, source, gesture, values, modals_below);
+        self.send_interaction(StartedIn::Conversation(conv), author(entry)?, request, session)?;
+        Ok(())
     }
 
-    /// Sends a gesture in a message, the App Home or the top modal. On failure, returns where to
-    /// show the error, and its text.
+    /// Sends a gesture in a *surface*: an entry, the App Home or the top modal. If that fails, the
+    /// error is shown there.
+    ///
+    /// The gesture is dropped silently if no such conversation, App Home or modal is open any more,
+    /// or if the App Home has changed since the user saw it.
     pub(super) fn use_surface(
         &mut self,
         surface: AppSurface,
         gesture: Gesture,
         values: Vec<Vec<String>>,
-        conversations: &Conversations,
+        conversations: &mut Conversations,
         session: &mut Session,
-    ) -> Option<(Origin, String)> {
-        let (origin, outcome) = match surface {
-            AppSurface::Entry(id, edit) => {
-                let conv = conversations.active_id()?;
-                let entry = Self::entry(conv, id, edit, conversations);
-                let outcome = entry
-                    .and_then(|entry| self.use_in_entry(conv, entry, gesture, values, session));
-                (Origin::Conversation(conv), outcome)
+    ) {
+        let (started_in, outcome) = match surface {
+            AppSurface::Entry(id, seen_edit) => {
+                let Some(conv) = conversations.active_id() else { return };
+                let outcome =
+                    unchanged_entry(conv, id, seen_edit, conversations).and_then(|entry| {
+                        self.send_entry_gesture(conv, entry, gesture, values, session)
+                    });
+                (StartedIn::Conversation(conv), outcome)
             }
-            AppSurface::Home(version) => {
-                let home = self.views.home.as_mut()?;
+            AppSurface::Home(seen_version) => {
+                let Some(home) = &mut self.views.home else { return };
                 home.error = None;
-                let view = home.view.clone().filter(|view| view.content.version == version)?;
-                let sent = self.use_view(Origin::Home, view, gesture, values, Vec::new(), session);
-                (Origin::Home, sent.map(drop))
+                let view = home.view.clone().filter(|view| view.content.version == seen_version);
+                let Some(view) = view else { return };
+
+                let started_in = StartedIn::Home;
+                let modals_below = Vec::new();
+                let outcome = self.send_view_gesture(
+                    started_in,
+                    view,
+                    gesture,
+                    values,
+                    modals_below,
+                    session,
+                );
+                (started_in, outcome.map(|_trigger_id| ()))
             }
-            AppSurface::Form(version) => {
-                let id = self.views.forms.last()?.modal.id;
-                (Origin::Form(id), self.use_form(version, gesture, values, session))
+            AppSurface::Form(seen_version) => {
+                let Some(top) = self.views.forms.last() else { return };
+                let started_in = StartedIn::Form(top.modal.id);
+                (started_in, self.use_form(seen_version, gesture, values, session))
             }
         };
-        outcome.err().map(|text| (origin, text))
+
+        if let Err(text) = outcome {
+            self.show_failure(started_in, text, conversations, session);
+        }
     }
 
-    /// Sends a gesture in a modal or App Home, and returns the ID of its trigger. `below` has the
-    /// IDs of the modals under this one.
-    fn use_view(
+    /// Sends a gesture in a modal or App Home, and returns the ID of its trigger. Modals can be
+    /// stacked, and `modals_below` has the IDs of those under this one, lowest first.
+    fn send_view_gesture(
         &mut self,
-        origin: Origin,
+        started_in: StartedIn,
         view: AppView,
         gesture: Gesture,
         values: Vec<Vec<String>>,
-        below: Vec<Mid>,
+        modals_below: Vec<Mid>,
         session: &mut Session,
     ) -> Result<u64, String> {
-        let app = (view.app, view.nick.clone());
+        let recipient = (view.app, view.nick.clone());
+        // No server stores a view, so the request must contain it.
         let source = ControlSource::View(Box::new(view));
-        let request = |trigger| UseControl::new(trigger, source, gesture, values, below);
-        self.interact(origin, app, request, session)
+        let request = |trigger| UseControl::new(trigger, source, gesture, values, modals_below);
+        self.send_interaction(started_in, recipient, request, session)
     }
 
-    /// Handles a gesture in the top modal. `version` is the version that the user saw.
+    /// Handles a gesture in the top modal, which the user saw in the version `seen_version`.
     fn use_form(
         &mut self,
-        version: u64,
+        seen_version: u64,
         gesture: Gesture,
         values: Vec<Vec<String>>,
         session: &mut Session,
     ) -> Result<(), String> {
         let Some((top, lower)) = self.views.forms.split_last_mut() else { return Ok(()) };
-        let below: Vec<_> = lower.iter().map(|form| form.modal.id).collect();
-        let origin = Origin::Form(top.modal.id);
+        let modals_below: Vec<_> = lower.iter().map(|form| form.modal.id).collect();
+        let started_in = StartedIn::Form(top.modal.id);
         let view = top.view.clone();
 
+        // Closing works in any version, and doesn't wait for the app. The app is told only if it
+        // has asked for that, and if it isn't handling a submission of this modal.
         if matches!(gesture, Gesture::Close | Gesture::CloseAll) {
             let gesture = if top.modal.closes_all { Gesture::CloseAll } else { gesture };
-            let is_reported = top.modal.reports_closing && !top.is_submitting;
-            let kept = if gesture == Gesture::CloseAll { 0 } else { below.len() };
-            self.views.forms.truncate(kept);
-            if is_reported {
-                self.use_view(origin, view, gesture, values, below, session)?;
+            let must_tell_app = top.modal.reports_closing && !top.is_submitting;
+            let remaining_count = if gesture == Gesture::CloseAll { 0 } else { modals_below.len() };
+            self.views.forms.truncate(remaining_count);
+            if must_tell_app {
+                self.send_view_gesture(started_in, view, gesture, values, modals_below, session)?;
             }
             return Ok(());
         }
 
-        if view.content.version != version {
+        if view.content.version != seen_version {
             return Err(tr!(
                 "view-form-changed",
                 "This form has just changed. Check it, and try again."
             ));
         }
         if top.is_submitting {
+            // The form ignores input until the app has answered.
             return Ok(());
         }
 
         top.error = None;
-        let trigger = self.use_view(origin, view, gesture, values, below, session)?;
+        let trigger_id =
+            self.send_view_gesture(started_in, view, gesture, values, modals_below, session)?;
         if gesture == Gesture::Submit
             && let Some(top) = self.views.forms.last_mut()
         {
-            top.submission = Some(trigger);
+            top.submission = Some(trigger_id);
             top.is_submitting = true;
             top.errors.clear();
         }
         Ok(())
     }
 
+    /// Runs an app's shortcut. `callback_id` is the app's ID for the shortcut. `entry` is the
+    /// message from whose menu the user chose it, or `None` if it is not about a message.
     pub(super) fn run_shortcut(
         &mut self,
         conv: ConversationId,
@@ -384,14 +479,22 @@ impl Apps {
         conversations: &Conversations,
         session: &mut Session,
     ) -> Result<(), String> {
-        let stored = |id| conversations.get(&conv)?.entry(id)?.message();
-        let message = entry.map(|id| stored(id).ok_or_else(changed)).transpose()?;
-        let message = message.map(|message| message.in_room(room_of(conv, session.me())));
+        let stored_message = |id| conversations.get(&conv)?.entry(id)?.message();
+        let message = match entry {
+            Some(id) => {
+                let message = stored_message(id).ok_or_else(entry_changed_error)?;
+                Some(message.in_room(room_of(conv, session.me())))
+            }
+            None => None,
+        };
+
+        let recipient = (app, self.name_of(app));
         let request = |trigger| UseShortcut::new(trigger, app, Some(callback_id), message);
-        self.interact(Origin::Conversation(conv), (app, self.name_of(app)), request, session)
-            .map(drop)
+        self.send_interaction(StartedIn::Conversation(conv), recipient, request, session)?;
+        Ok(())
     }
 
+    /// Opens an empty App Home, and asks the app for its page.
     pub(super) fn open_home(
         &mut self,
         app: AccountId,
@@ -399,19 +502,22 @@ impl Apps {
     ) -> Result<(), String> {
         let nick = self.name_of(app);
         self.views.home = Some(Home { app, nick: nick.clone(), view: None, error: None });
-        let request = |trigger| UseShortcut::new(trigger, app, None, None);
-        let id = self.interact(Origin::HomeOpened, (app, nick), request, session)?;
 
-        // As in Slack, opening an App Home is an event, which doesn't let the app open a modal.
-        self.sent.entry(id).and_modify(|sent| sent.can_open_modal = false);
+        // A `UseShortcut` without a callback ID or a message means that the App Home was opened.
+        let request = |trigger| UseShortcut::new(trigger, app, None, None);
+        let trigger_id =
+            self.send_interaction(StartedIn::HomeOpening, (app, nick), request, session)?;
+
+        // As in Slack, opening an App Home doesn't let the app open a modal.
+        self.sent.entry(trigger_id).and_modify(|sent| sent.can_open_modal = false);
         Ok(())
     }
 
-    /// Stops waiting for an interaction. The opening of an App Home stays awaited, because the app
-    /// acknowledges it before it has published the page.
-    pub(super) fn on_acknowledged(&mut self, id: u64) {
-        if let Some(sent) = self.sent.get_mut(&id)
-            && sent.origin != Origin::HomeOpened
+    /// Stops waiting for an interaction that the app has acknowledged. The opening of an App Home
+    /// stays awaited, because the app acknowledges it before it has sent the page.
+    pub(super) fn on_acknowledged(&mut self, trigger_id: u64) {
+        if let Some(sent) = self.sent.get_mut(&trigger_id)
+            && sent.started_in != StartedIn::HomeOpening
         {
             sent.is_awaited = false;
         }
