@@ -56,16 +56,30 @@ pub(crate) async fn await_link(
     is_linked: bool,
     limit: Duration,
 ) -> bool {
+    let is_reached = || async move {
+        let current = inbox.request(move |replica, _| replica.membership().is_linked(disk));
+        current.await == Some(is_linked)
+    };
+    poll_until(limit, is_reached).await
+}
+
+/// Asks until the answer is `true` or `limit` has passed, and returns the last answer. The first
+/// answer is awaited even if `limit` is zero, so that a busy server is not taken for a "no".
+async fn poll_until<F: Future<Output = bool>>(limit: Duration, ask: impl Fn() -> F) -> bool {
+    /// How long the event loop may take to answer, if `limit` is shorter.
+    const ANSWER_WAIT: Duration = Duration::from_secs(5);
+
+    let deadline = tokio::time::Instant::now() + limit;
     let reached = async {
-        loop {
-            let current = inbox.request(move |replica, _| replica.membership().is_linked(disk));
-            if current.await == Some(is_linked) {
-                break;
+        while !ask().await {
+            if tokio::time::Instant::now() >= deadline {
+                return false;
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
+        true
     };
-    tokio::time::timeout(limit, reached).await.is_ok()
+    tokio::time::timeout(limit.max(ANSWER_WAIT), reached).await.unwrap_or(false)
 }
 
 /// Makes a change, records it in the audit log, and writes progress messages to `caller`.
@@ -186,5 +200,21 @@ async fn append_space_problem(inbox: &InboxSender, message: &mut String) {
     let problems = inbox.request(|replica, _| replica.problems()).await.unwrap_or_default();
     if let Some(problem) = problems.iter().find(|problem| is_about_space(problem)) {
         *message = format!("{message}. {} {}", problem.summary, problem.action);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn slow_first_answer_counts_even_without_time_to_wait() {
+        for answer in [true, false] {
+            let ask = || async move {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+                answer
+            };
+            assert_eq!(poll_until(Duration::ZERO, ask).await, answer);
+        }
     }
 }
