@@ -411,7 +411,11 @@ impl Apps {
                 }
                 return false;
             }
-            Some(AppInput::Click(label)) => self.click_label(conv, label, conversations, session),
+            Some(AppInput::Click(label)) => {
+                // The parsed input borrows `self`, which the click changes.
+                let label = label.to_owned();
+                self.click_label(conv, &label, conversations, session)
+            }
             Some(AppInput::Command { apps, command, text }) => match apps[..] {
                 [app] => {
                     let account = app.app;

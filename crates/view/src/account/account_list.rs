@@ -10,9 +10,7 @@
 use std::collections::BTreeMap;
 
 use chatty_protocol::client::Ticket;
-use chatty_protocol::features::admin::account_list::{
-    AccountFilter, AccountInfo, AccountPage, ListAccounts,
-};
+use chatty_protocol::features::admin::account_list::{AccountFilter, AccountPage, ListAccounts};
 use chatty_protocol::features::admin::census::GetCensus;
 use chatty_protocol::features::admin::external::External;
 use chatty_protocol::id::AccountId;
