@@ -1,8 +1,15 @@
-//! Runs one server: startup, wiring of its tasks, and shutdown.
+//! Runs one server: starts its parts, connects them to each other, and shuts them down.
 //!
-//! [`until_stopped`] is the entry point. The server's state is in the replica, which the driver
-//! runs. All other tasks reach the replica through its inbox. A *run* lasts from one start of the
-//! server to its stop, and its ID is called the *origin*.
+//! [`until_stopped`] is the entry point. Most of the work is in `RunningServer::start_as`, which
+//! creates all parts in order. A *run* lasts from one start of the server to its stop, and its ID
+//! is called the *origin*. These parts recur throughout:
+//!
+//! - The *replica* is the state machine with all of the server's chat and replication state.
+//! - The *driver* is the event loop that owns and runs the replica. When it ends, the server stops.
+//! - The *inbox* is the driver's queue, through which all other tasks reach the replica.
+//! - A `ClusterWatch` lets those tasks read the cluster's state, as the driver publishes it.
+//! - The *endpoint* listens on the server's address for other servers and native clients.
+//! - The *control socket* receives the operator's commands on this machine.
 
 use std::io;
 use std::path::Path;
@@ -65,11 +72,11 @@ use crate::runtime::watchdog::{self, Heartbeat, Watchdog};
 use crate::search::{IndexSettings, SearchIndex};
 use crate::system::{memory, systemd};
 
-/// On shutdown, how long peers and clients have to receive the close.
+/// On shutdown, how long to wait for peers and clients to learn that their connections are closed.
 const CLOSE_LIMIT: Duration = Duration::from_millis(300);
 /// On shutdown, how long busy threads have to finish.
 const SHUTDOWN_LIMIT: Duration = Duration::from_millis(100);
-/// The retry interval while the listen address does not exist yet.
+/// How often to retry while this machine does not have the listen address yet.
 const BIND_RETRY: Duration = Duration::from_secs(1);
 
 /// Why a server failed to start or stopped.
@@ -111,7 +118,7 @@ pub enum RunError {
     /// A fatal error occurred while running.
     #[error("stopped: {0}")]
     Failed(String),
-    /// A recovery started a new era without this server.
+    /// `chatty-server recover` has rebuilt the cluster without this server.
     #[error(
         "stopped: `chatty-server recover` declared this server lost, and the cluster went on without it. Its keys \
          and messages are kept; to bring them back, run `chatty-server join` here"
@@ -122,7 +129,10 @@ pub enum RunError {
     Damaged(String),
 }
 
-/// Runs the server of a configuration file until SIGTERM or SIGINT.
+/// Runs the server that the configuration in `file` describes, until it is told to stop or fails.
+///
+/// `peers` is set only under `chatty-server serve`, whose servers find each other through a list of
+/// addresses and a shared secret. `web_files` are the web app's files, which the program embeds.
 ///
 /// # Errors
 /// See [`RunError`].
@@ -138,13 +148,15 @@ pub fn until_stopped(
         tracing::warn!("{warning}");
     }
 
-    let done = run(config, peers, web_files);
+    let result = run(config, peers, web_files);
     logging::flush();
-    done
+    result
 }
 
+/// Creates the tokio runtime, and runs the server in it until the server stops.
 fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), RunError> {
     if authority::was_removed(&config) {
+        // Report a successful start, so that systemd does not take the exit for a failure.
         systemd::notify_ready();
         return retire(&config);
     }
@@ -156,30 +168,32 @@ fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), 
 
     // These outlive the runtime, so that the data folder stays locked until the tasks have ended.
     let mut last_resources = None;
-    let done = runtime.block_on(async {
+    let result = runtime.block_on(async {
         let signals = Signals::install()?;
-        let mut running = start_when_bindable(config, web_files).await?;
+        let mut server = start_when_bindable(config, web_files).await?;
+
+        // Only under `serve` does a signal make the server drain before it stops, which means that
+        // it hands over its clients and data. Otherwise the time for that is zero.
         let drain_limit = peers.as_ref().map(|peers| peers.drain_limit).unwrap_or_default();
-        if let Some((peers, me)) = peers.zip(running.endpoint.identity()) {
-            running.sources.spawn(running.enrolments.clone().watch_peers(
-                peers,
-                me.server,
-                running.peer_problem.clone(),
-            ));
+        if let Some((peers, identity)) = peers.zip(server.endpoint.identity()) {
+            let disk_id = identity.server;
+            let enrolments = server.enrolments.clone();
+            server.tasks.spawn(enrolments.watch_peers(peers, disk_id, server.peer_problem.clone()));
         }
 
-        last_resources = Some(Arc::clone(&running.last_resources));
-        signals.forward_to(running.inbox.clone(), running.reloader.clone(), drain_limit);
+        last_resources = Some(Arc::clone(&server.last_resources));
+        signals.forward_to(server.inbox.clone(), server.reloader.clone(), drain_limit);
         systemd::notify_ready();
-        running.finish().await
+        server.finish().await
     });
 
     shut_down(runtime);
     drop(last_resources);
-    done
+    result
 }
 
-/// Deletes the keys of a server that was removed from its cluster, and tells the operator.
+/// Deletes the keys of a server that was removed from its cluster, and tells the operator. Always
+/// returns `Ok`, because this is a normal stop.
 fn retire(config: &Config) -> Result<(), RunError> {
     if let Err(error) = as_owner_of(&config.data, || authority::delete_keys(config)) {
         tracing::error!("delete this server's keys by hand: {error}");
@@ -195,7 +209,7 @@ fn retire(config: &Config) -> Result<(), RunError> {
 
 /// Records for `chatty health` that the cluster was recovered without this server, and returns the
 /// error to stop with.
-fn exclude(config: &Config) -> RunError {
+fn report_exclusion(config: &Config) -> RunError {
     let name = config.name.as_str();
     let summary = format!("{name} has stopped, because the cluster was recovered without it.");
     let action = format!(
@@ -219,47 +233,52 @@ async fn start_when_bindable(
     config: Config,
     web_files: WebFiles,
 ) -> Result<RunningServer, RunError> {
-    let mut is_logged = false;
+    let mut has_warned = false;
     loop {
         match RunningServer::start(config.clone(), web_files) {
             Err(RunError::Check(CheckError::Bind {
                 source: BindError::NotHere { address },
                 ..
             })) => {
-                if !is_logged {
+                if !has_warned {
                     tracing::warn!(
                         "this machine does not have the address {} (`listen` in {}): waiting for it to appear",
                         address.ip(),
                         config.file.display()
                     );
-                    is_logged = true;
+                    has_warned = true;
                     // The machine's boot must not wait for the address.
                     systemd::notify_ready();
                 }
                 tokio::time::sleep(BIND_RETRY).await;
             }
-            started => return started,
+            result => return result,
         }
     }
 }
 
-/// A running server.
+/// The handles that are needed to control a server after its start, and to shut it down.
 struct RunningServer {
     endpoint: Endpoint,
     inbox: InboxSender,
     driver: tokio::task::JoinHandle<Result<(), DriverError>>,
-    /// The tasks that produce work. They are stopped first.
-    sources: JoinSet<()>,
+    /// The background tasks other than the driver. They are aborted once the driver has stopped.
+    tasks: JoinSet<()>,
+    /// Reloads the certificates. It also holds the configuration that the server started with.
     reloader: CertificateReloader,
     cluster: ClusterWatch,
+    /// Serves requests from machines outside the cluster, above all those to join it.
     enrolments: Enrolments,
+    /// Tells the monitor about a problem with the peers of `chatty-server serve`.
     peer_problem: watch::Sender<Option<crate::monitoring::PeerProblem>>,
     _watchdog: Watchdog,
     last_resources: Arc<LastResources>,
 }
 
-/// What a server releases last, in this order. Commands take the release of the data folder's lock
-/// to mean that the ports are free and nothing more is written.
+/// The resources that a stopping server releases last, in the order of the fields.
+///
+/// `data` holds the lock on the data folder, and must stay last. The operator's commands assume
+/// that once the lock is free, the ports are free too, and nothing more is written.
 struct LastResources {
     _media_thread: chatty_media::MediaThread,
     _file_threads: FileThreads,
@@ -267,72 +286,76 @@ struct LastResources {
 }
 
 impl RunningServer {
-    /// Opens everything and starts a new run.
+    /// Starts a run with a new origin and the default timeouts.
     fn start(config: Config, web_files: WebFiles) -> Result<Self, RunError> {
-        let origin = Origin::at(Clock::start().now().wall_ms, random::bits128()?);
+        let now_ms = Clock::start().now().wall_ms;
+        let origin = Origin::at(now_ms, random::bits128()?);
         Self::start_as(config, web_files, origin, Timing::default(), |store| store)
     }
 
-    /// Starts a run with this origin and these timeouts. With `disk`, tests can wrap the store.
+    /// Starts a run with this origin and these timeouts. With `wrap_store`, a test can put its own
+    /// layer around the database, for example to simulate a slow disk.
     fn start_as<S: Store + Send + 'static>(
         config: Config,
         web_files: WebFiles,
         origin: Origin,
         timing: Timing,
-        disk: impl FnOnce(FjallStore) -> S,
+        wrap_store: impl FnOnce(FjallStore) -> S,
     ) -> Result<Self, RunError> {
         // Claim the listen address and the data folder.
         let credentials = credentials::load(&config).map_err(CheckError::from)?;
         data_dir::check(&config.data, &credentials.identity).map_err(CheckError::from)?;
         let endpoint = check::bind(&config, &credentials)?;
         let data = DataDir::open(&config.data, &credentials.identity).map_err(CheckError::from)?;
+
+        // Clear any problem that an earlier run has recorded for `chatty health`.
         local_state::set_problem(&config.data, None)
             .unwrap_or_else(|error| tracing::warn!("{error}"));
 
         // Open the database.
-        let broken = |source| RunError::Store { data: config.data.clone(), source };
         let clock = Clock::start();
-        let roster = data.roster().map_err(CheckError::from)?;
-        // Each server passes its own position, so that they compact at different times.
-        let position = config.servers.iter().position(|server| server.name == config.name);
-        let opened = as_owner_of(&config.data, || {
-            store::open_for_run(&data.database(), origin, position.unwrap_or(0)).map_err(broken)
-        })?;
-        let store::OpenedStore { store, prev, mut loaded } = opened;
-        loaded.roster = roster;
-        let store = store.with_reserve(config.disk_reserve);
+        let store::OpenedStore { store, prev: previous_run, loaded } =
+            open_database(&config, &data, origin)?;
+
         let seed = random::bits64()?;
         tracing::info!(
             run = %origin, disk = %credentials.identity.server, generation = credentials.identity.generation,
             seed, logs = loaded.logs.len(), "starting"
         );
 
-        let socket = Socket::bind(&config.data)
+        let control_socket = Socket::bind(&config.data)
             .map_err(|source| RunError::Control { data: config.data.clone(), source })?;
 
         // Create the replica, and the channels through which tasks talk to it.
         let identity = Arc::new(credentials.identity.clone());
-        let core = core_config(&config, &credentials, origin, prev, timing);
+        let core = core_config(&config, &credentials, origin, previous_run, timing);
         let mut rng = Rng::new(seed);
+        let replica_seed = rng.bits();
+        // The salt key has its own randomness, because it must stay secret and `seed` is logged.
         let mut replica =
-            Replica::new(core, &loaded, rng.bits(), clock.now()).with_salt_key(random::bytes()?);
-        let cluster_state = watch::Sender::new(ClusterState::of(&replica));
-        let cluster = cluster_state.subscribe();
-        let (inbox_sender, inbox) = inbox();
+            Replica::new(core, &loaded, replica_seed, clock.now()).with_salt_key(random::bytes()?);
+        let cluster_sender = watch::Sender::new(ClusterState::of(&replica));
+        let cluster = cluster_sender.subscribe();
+        let (inbox_sender, inbox_receiver) = inbox();
+
+        // Prepare the links to the other servers. A peer's *gate* holds the shared state of the
+        // link to it. With the redial signals, the certificate reloader can have the peers dialled
+        // again.
         let gates = Gates::default();
         let links = Links::new(identity.server, gates.clone());
         let redial_signals =
-            replica.members().others().map(|to| gates.redial_signal(&to.name)).collect();
+            replica.members().others().map(|peer| gates.redial_signal(&peer.name)).collect();
 
-        // Start storing and transferring attachments.
-        let (file_ledger, ledger) = watch::channel(0);
+        // Start storing and transferring attachments. The *ledger* is the replica's record of which
+        // server holds which file. The driver publishes its version, to wake the file tasks.
+        let (ledger_version_sender, ledger_version) = watch::channel(0);
         let file_services = FileServices {
             folder: FileFolder::in_data_folder(&config.data),
             disk_reserve: config.disk_reserve,
             token_key: credentials.token_key.clone(),
             store: store.reader(),
             inbox: inbox_sender.clone(),
-            ledger,
+            ledger: ledger_version,
             cluster: cluster.clone(),
         };
         let (files, file_threads) =
@@ -340,7 +363,7 @@ impl RunningServer {
                 .map_err(|source| RunError::Files { data: config.data.clone(), source })?;
         let transfers = Transfers::new(files.clone());
 
-        // Dial the other servers, and start the tasks that read and write the state files.
+        // Dial the other servers. The greeter performs this server's side of each link's handshake.
         let greeter = Greeter {
             me: identity,
             origin,
@@ -350,30 +373,26 @@ impl RunningServer {
             gates,
             inbox: inbox_sender.clone(),
         };
-        let mut sources = JoinSet::new();
-        sources.spawn(dial_all(endpoint.clone(), greeter.clone(), links.announcements(), rng));
-        sources.spawn(peer_retention::restore(&config.data, &mut replica, inbox_sender.clone()));
-        sources.spawn(chatty_runtime::links::absences::restore(
-            &config.data,
-            &mut replica,
-            inbox_sender.clone(),
-        ));
-        sources.spawn(new_keys::record(config.data.clone(), inbox_sender.clone()));
-        sources.spawn(stored_settings::follow(config.clone(), cluster.clone()));
+        let mut tasks = JoinSet::new();
+        tasks.spawn(dial_all(endpoint.clone(), greeter.clone(), links.announcements(), rng));
+
+        start_state_file_tasks(&config, &mut replica, &inbox_sender, &cluster, &mut tasks);
+
+        // Give the replica the settings of the configuration file.
+        let guest_rules = config.guest_rules();
+        replica.describe_configuration(&config.setting_values(), guest_rules.note());
+        replica.set_admits_guests(config.admits_guests_anywhere());
 
         // Set up what clients use: sessions, search, calls, IRC and the web app.
-        let guests = config.guest_rules();
-        replica.describe_configuration(&config.setting_values(), guests.note());
-        replica.set_admits_guests(config.admits_guests_anywhere());
         let sessions_max = config.limits.sessions;
         let sessions = Sessions::new(
             inbox_sender.clone(),
             sessions_max,
             config.address_sessions,
-            guests,
+            guest_rules,
             cluster.clone(),
         );
-        let ownership = OwnerLinks::of(&config, &credentials);
+        let owner_links = OwnerLinks::of(&config, &credentials);
         let search = SearchIndex::start(index_settings(&config), store.reader())?;
         let monitor = Monitor::new(&config, inbox_sender.clone(), search.clone());
         let (media, media_thread) = crate::calls::start(
@@ -383,16 +402,9 @@ impl RunningServer {
             cluster.clone(),
             links.announcements(),
             monitor.call_statistics(),
-            &mut sources,
+            &mut tasks,
         )?;
-        let irc = config.irc.as_ref();
-        let irc = irc.map(|irc| {
-            let config = config.clone();
-            let cluster = cluster.clone();
-            IrcGateway::new(irc, sessions.clone(), monitor.irc_connections(), move || {
-                web::own_origin(&config, &cluster.borrow())
-            })
-        });
+        let irc = irc_gateway(&config, &sessions, &monitor, &cluster);
         let web = web::WebGateway::new(
             &config,
             &credentials,
@@ -407,27 +419,29 @@ impl RunningServer {
                 announcements: links.announcements(),
                 files: web_files,
             },
-            &mut sources,
+            &mut tasks,
         );
 
-        // Start the watchdog, and the services that maintain the database.
-        let reader = store.reader();
+        // Start the watchdog, which ends the process if the driver stalls.
         let heartbeat = Heartbeat::default();
         let watchdog = Watchdog::start(heartbeat.clone(), config.watchdog, watchdog::end_process)?;
-        sources.spawn(salvage::run(
+
+        // Set up the work on the database: salvaging events after a repair, purges and imports.
+        let reader = store.reader();
+        tasks.spawn(salvage::run(
             data.database(),
             reader.clone(),
             cluster.clone(),
             inbox_sender.clone(),
         ));
-        let purges = PurgeBoard::new(config.name.clone(), links.announcements());
+        let purge_board = PurgeBoard::new(config.name.clone(), links.announcements());
         let local_purge = LocalPurge {
             inbox: inbox_sender.clone(),
             store: store.purger(),
             search: search.clone(),
             files: files.clone(),
         };
-        sources.spawn(purge::run(purges.clone(), local_purge, config.purge_delay));
+        tasks.spawn(purge::run(purge_board.clone(), local_purge, config.purge_delay));
         let import = ImportService {
             inbox: inbox_sender.clone(),
             store: reader.clone(),
@@ -435,14 +449,14 @@ impl RunningServer {
             search: search.clone(),
         };
 
-        // Start the driver, with the senders of the replica's requests to outside services.
-        let counts = monitor.push_counts();
-        let mut pushes = PushSender::new(
+        // Create the senders of push notifications and emails.
+        let push_counts = monitor.push_counts();
+        let mut push_sender = PushSender::new(
             &config,
             &credentials.token_key,
             &mut replica,
             inbox_sender.clone(),
-            counts,
+            push_counts,
             monitor.push_rejections.clone(),
         )?;
         let mailer = Mailer {
@@ -451,36 +465,41 @@ impl RunningServer {
             last_failure: monitor.email_failure.clone(),
             idle: Default::default(),
         };
-        let emails = mailer.clone();
-        let store = data.with_rosters(disk(store));
-        let apps = web.clone();
+
+        // Start the driver. Its store also saves the roster, which has a file of its own. In each
+        // iteration, the driver calls `send_requests` for the replica's requests to outside
+        // services.
+        let email_sender = mailer.clone();
+        let store = data.with_rosters(wrap_store(store));
+        let app_sender = web.clone();
         let mut previews = Previews::new(inbox_sender.clone());
-        let services = DriverServices {
+        let driver_services = DriverServices {
             disk: Disk::start(store, search, &inbox_sender)?,
             attachments: files.clone(),
             send_requests: Box::new(move |replica| {
-                pushes.send_pending(replica);
-                emails.send_pending(replica);
+                push_sender.send_pending(replica);
+                email_sender.send_pending(replica);
                 previews.fetch_pending(replica);
                 for request in replica.poll_app_requests() {
-                    apps.send_to_app(request);
+                    app_sender.send_to_app(request);
                 }
             }),
             links,
             media,
-            cluster: cluster_state,
-            file_ledger,
+            cluster: cluster_sender,
+            file_ledger: ledger_version_sender,
             heartbeat,
             probe: monitor.probe(),
             releaser: Releaser::spawn(threads::CoreShare::of(&config).competing_servers()),
         };
-        let driver = Driver::start(replica, clock, inbox_sender.clone(), inbox, services)?;
+        let driver =
+            Driver::start(replica, clock, inbox_sender.clone(), inbox_receiver, driver_services)?;
         let driver = driver.spawn();
 
         // Start monitoring, and prepare the reloading of certificates.
-        sources.spawn(web::serve_monitoring(config.monitoring.clone(), web.clone()));
+        tasks.spawn(web::serve_monitoring(config.monitoring.clone(), web.clone()));
         let certificates = web.certificates();
-        sources.spawn(monitor.clone().run(move || web_certificate(&certificates)));
+        tasks.spawn(monitor.clone().run(move || web_certificate(&certificates)));
         let name = config.name.clone();
         let listen = config.listen;
         let reloader = CertificateReloader::new(
@@ -492,35 +511,37 @@ impl RunningServer {
             redial_signals,
         );
 
+        // Watch the servers that a restore, a recovery or a join has left behind, to notice if the
+        // cluster has split. `slot` is this server's name, and `server` is the ID of its disk.
         let Identity { slot, server, .. } = credentials.identity;
         let comparer = Comparer {
             config: Config::clone(&reloader.config()),
             disk: server,
             inbox: inbox_sender.clone(),
         };
-        sources.spawn(comparer.clone().watch());
+        tasks.spawn(comparer.clone().watch());
 
-        // Schedule backups.
-        let source = Source { cluster: credentials.identity.cluster, slot, server };
-        sources.spawn(schedule::run(
+        // Schedule backups, and their off-site copies.
+        let backup_source = Source { cluster: credentials.identity.cluster, slot, server };
+        tasks.spawn(schedule::run(
             Config::clone(&reloader.config()),
-            source.clone(),
+            backup_source.clone(),
             inbox_sender.clone(),
             monitor.backups.clone(),
         ));
-        sources
+        tasks
             .spawn(crate::backup::offsite::run(Config::clone(&reloader.config()), monitor.backups));
 
         // Finally, accept browsers, the operator's commands, and connections to the endpoint.
-        web.start_listening(sessions_max, &mut sources);
-        let context = OperatorContext {
+        web.start_listening(sessions_max, &mut tasks);
+        let operator_context = OperatorContext {
             inbox: inbox_sender.clone(),
             reloader: reloader.clone(),
             reader,
-            source,
+            source: backup_source,
             web,
-            ownership,
-            purge: PurgeCommand::new(purges, cluster.clone()),
+            ownership: owner_links,
+            purge: PurgeCommand::new(purge_board, cluster.clone()),
             import,
             mailer,
         };
@@ -530,12 +551,16 @@ impl RunningServer {
             Relay::new(endpoint.clone(), greeter.gates.clone()),
             comparer,
         );
-        sources.spawn(reloader.clone().run());
-        sources.spawn(operator::serve(socket, context));
-        let enrolling = enrolments.clone();
-        let enrol =
-            Box::new(move |connection| drop(tokio::spawn(enrolling.clone().serve(connection))));
-        accept::start(endpoint.clone(), greeter, sessions, transfers, enrol, &mut sources);
+        tasks.spawn(reloader.clone().run());
+        tasks.spawn(operator::serve(control_socket, operator_context));
+
+        // An enrolment connection comes from a machine outside the cluster, which usually wants to
+        // join. Each gets its own task.
+        let enrolment_server = enrolments.clone();
+        let enrol = Box::new(move |connection| {
+            tokio::spawn(enrolment_server.clone().serve(connection));
+        });
+        accept::start(endpoint.clone(), greeter, sessions, transfers, enrol, &mut tasks);
 
         if let Some(notice) = chatty_net::build_profile::QUICK_BUILD_NOTICE {
             tracing::warn!("{notice}");
@@ -546,7 +571,7 @@ impl RunningServer {
             endpoint,
             inbox: inbox_sender,
             driver,
-            sources,
+            tasks,
             reloader,
             cluster,
             enrolments,
@@ -560,18 +585,22 @@ impl RunningServer {
         })
     }
 
-    /// Waits until the driver stops, and closes all connections.
+    /// Waits until the driver stops, then ends the other tasks and closes all connections. Returns
+    /// `Ok` if the stop was a normal one.
     async fn finish(mut self) -> Result<(), RunError> {
-        let ended = (&mut self.driver).await;
-        self.sources.shutdown().await;
+        let driver_result = (&mut self.driver).await;
+        self.tasks.shutdown().await;
         self.endpoint.close("the server is stopping");
 
         // Peers that miss the close will time out.
         let _ = self.endpoint.wait_idle(CLOSE_LIMIT).await;
 
+        // The outer error is a panic of the driver's task, and the inner one is the driver's own.
         let status = self.cluster.borrow().status;
-        match ended {
-            Ok(Ok(())) if status == MemberStatus::Excluded => Err(exclude(&self.reloader.config())),
+        match driver_result {
+            Ok(Ok(())) if status == MemberStatus::Excluded => {
+                Err(report_exclusion(&self.reloader.config()))
+            }
             Ok(Ok(())) if status == MemberStatus::Removed => retire(&self.reloader.config()),
             Ok(Ok(())) => {
                 tracing::info!("stopped");
@@ -582,6 +611,7 @@ impl RunningServer {
                 store::note_damage(&self.last_resources.data.database(), &reason)?;
                 Err(RunError::Damaged(reason))
             }
+            // The operator has also asked for a stop. `RunError::Damaged` would cause a restart.
             Ok(Err(DriverError::DamagedAtEnd(reason))) => {
                 store::note_damage(&self.last_resources.data.database(), &reason)?;
                 tracing::warn!("stopped; the database will be repaired at the next start");
@@ -592,7 +622,62 @@ impl RunningServer {
     }
 }
 
-/// Builds the core's configuration, including this run and the previous run on this disk.
+/// Opens the database for the run `origin`, repairing it if necessary, and loads the stored state
+/// including the roster.
+fn open_database(
+    config: &Config,
+    data: &DataDir,
+    origin: Origin,
+) -> Result<store::OpenedStore, RunError> {
+    let roster = data.roster().map_err(CheckError::from)?;
+
+    // Each server passes its own index, so that the servers compact their databases at different
+    // times. With `as_owner_of`, new files belong to the folder's owner even if this process is
+    // root.
+    let server_index = config.servers.iter().position(|server| server.name == config.name);
+    let opened = as_owner_of(&config.data, || {
+        store::open_for_run(&data.database(), origin, server_index.unwrap_or(0))
+            .map_err(|source| RunError::Store { data: config.data.clone(), source })
+    })?;
+
+    let store::OpenedStore { store, prev, mut loaded } = opened;
+    loaded.roster = roster;
+    Ok(store::OpenedStore { store: store.with_reserve(config.disk_reserve), prev, loaded })
+}
+
+/// Starts the tasks for the small state files in the data folder. Each `restore` loads its file
+/// into the replica at once, and returns the task that saves later changes.
+fn start_state_file_tasks(
+    config: &Config,
+    replica: &mut Replica,
+    inbox: &InboxSender,
+    cluster: &ClusterWatch,
+    tasks: &mut JoinSet<()>,
+) {
+    tasks.spawn(peer_retention::restore(&config.data, replica, inbox.clone()));
+    tasks.spawn(chatty_runtime::links::absences::restore(&config.data, replica, inbox.clone()));
+    tasks.spawn(new_keys::record(config.data.clone(), inbox.clone()));
+    tasks.spawn(stored_settings::follow(config.clone(), cluster.clone()));
+}
+
+/// Creates the IRC gateway, which does not listen yet. Returns `None` if IRC is not configured.
+fn irc_gateway(
+    config: &Config,
+    sessions: &Sessions,
+    monitor: &Monitor,
+    cluster: &ClusterWatch,
+) -> Option<IrcGateway> {
+    let irc_config = config.irc.as_ref()?;
+
+    // The gateway needs the web app's current address for links to files.
+    let config = config.clone();
+    let cluster = cluster.clone();
+    let web_address = move || web::own_origin(&config, &cluster.borrow());
+    Some(IrcGateway::new(irc_config, sessions.clone(), monitor.irc_connections(), web_address))
+}
+
+/// Builds the replica's configuration. `prev` describes the latest earlier run on this disk that
+/// wrote events: its origin, and the number of those events.
 fn core_config(
     config: &Config,
     credentials: &credentials::ServerCredentials,
@@ -602,13 +687,17 @@ fn core_config(
 ) -> CoreConfig {
     let Identity { cluster, slot, generation, server } = credentials.identity.clone();
     let addr = config.address().to_owned();
+
     CoreConfig {
         me: ServerIdentity { cluster, slot, generation, server, origin, prev, addr },
         servers: config.servers.clone(),
         token_key: credentials.token_key.clone(),
         feeds: config.feeds,
-        // All servers of the configuration link to each other.
+        // All servers link to each other, so each can push its own log to all others from the
+        // start, without first flooding the links.
         mesh: Mesh { start: InitialPush::Pruned, ..Mesh::default() },
+        // `floor_period` is how often messages are expired. `settled` is how long a client must
+        // have been connected before it can be asked to move to a less loaded server.
         timing: Timing { floor_period: config.retention_period, settled: config.settled, ..timing },
         limits: config.limits.clone().within_memory(memory::budget()),
         retention: config.retention,

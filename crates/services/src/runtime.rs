@@ -1,4 +1,13 @@
-//! Support for a running server: signals, reloading, restarts and background work.
+//! Supports the process of a running server. `crate::run` and the `chatty-server` program use these
+//! modules. The event loop itself is in the crate [`chatty_runtime`].
+//!
+//! - `reload` reloads the certificates and the log level.
+//! - `restart` restarts the process, so that it repairs a damaged database.
+//! - `salvage` recovers the events that only the damaged database has, after that repair.
+//! - `signals` handles SIGTERM, SIGINT and SIGHUP.
+//! - `threads` chooses the number of worker threads.
+//! - `watchdog` terminates the process if its event loop is stalled.
+//! - `stored_settings` logs changes of the cluster settings, and copies them to a file.
 
 pub(crate) mod reload;
 #[doc(hidden)]

@@ -5,38 +5,47 @@ use crate::config::{self, Config};
 use crate::identity::certificate::CertificateReloader;
 use crate::logging;
 
-/// Reloads both and describes the outcome. Whatever cannot be loaded stays unchanged.
+/// Reloads the certificates and the log level. Whichever can't be loaded stays unchanged, and the
+/// result is then `Err`. Both `Ok` and `Err` hold a report for the operator.
 pub(crate) async fn reload_all(reloader: &CertificateReloader) -> Result<String, String> {
-    let certificate = reloader.reload_now().await;
-    let running = reloader.config();
+    let certificate_result = reloader.reload_now().await;
 
-    // Reading the file blocks.
-    let read = tokio::task::spawn_blocking(move || log_level(&running)).await;
-    let level = read.unwrap_or_else(|panic| Err(format!("internal error: {panic}")));
-    match (certificate, level) {
-        (Ok(certificate), Ok(level)) => Ok(format!("{certificate}{level}")),
-        (Err(error), Ok(_)) => Err(error),
-        (Ok(_), Err(error)) => Err(format!("{error}; the log level is unchanged")),
-        (Err(error), Err(other)) => Err(format!("{error}; {other}")),
+    // Reading the configuration file blocks.
+    let startup_config = reloader.config();
+    let joined = tokio::task::spawn_blocking(move || reload_log_level(&startup_config)).await;
+    let level_result = joined.unwrap_or_else(|panic| Err(format!("internal error: {panic}")));
+
+    match (certificate_result, level_result) {
+        (Ok(report), Ok(notes)) => Ok(format!("{report}{notes}")),
+        (Err(certificate_error), Ok(_)) => Err(certificate_error),
+        (Ok(_), Err(level_error)) => Err(format!("{level_error}; the log level is unchanged")),
+        (Err(certificate_error), Err(level_error)) => {
+            Err(format!("{certificate_error}; {level_error}"))
+        }
     }
 }
 
-fn log_level(running: &Config) -> Result<String, String> {
-    let new = config::load(&running.file).map_err(|error| error.to_string())?;
-    let mut last_error = String::new();
-    if logging::set_level(&new.log.level) {
-        last_error = format!("; the log level is now {}", new.log.level);
+/// Reads the configuration file again, and applies its log level. Returns notes to append to the
+/// report, each of which begins with "; ". The text is empty if nothing has changed.
+fn reload_log_level(startup_config: &Config) -> Result<String, String> {
+    let new_config = config::load(&startup_config.file).map_err(|error| error.to_string())?;
+    let has_level_changed = logging::set_level(&new_config.log.level);
+
+    let mut notes = String::new();
+    if has_level_changed {
+        notes = format!("; the log level is now {}", new_config.log.level);
     }
-    if differs_beyond_the_level(running, &new) {
-        last_error.push_str("; other changes to server.toml take effect after a restart");
+    if differs_beyond_the_level(startup_config, &new_config) {
+        notes.push_str("; other changes to server.toml take effect after a restart");
     }
-    Ok(last_error)
+    Ok(notes)
 }
 
-fn differs_beyond_the_level(running: &Config, new: &Config) -> bool {
-    let mut new = new.clone();
-    new.log.level.clone_from(&running.log.level);
-    new != *running
+/// Whether two configurations differ in anything other than the log level.
+fn differs_beyond_the_level(startup_config: &Config, new_config: &Config) -> bool {
+    let mut with_old_level = new_config.clone();
+    with_old_level.log.level.clone_from(&startup_config.log.level);
+    with_old_level != *startup_config
 }
 
 #[cfg(test)]
@@ -51,13 +60,15 @@ mod tests {
         let dir = TempDir::new().unwrap();
         let cluster = init::init(dir.path(), &ClusterSpec::default()).unwrap();
         let file = cluster.layout.server(&cluster.servers[0].name).config();
-        let running = config::load(&file).unwrap();
+        let startup_config = config::load(&file).unwrap();
         let text = std::fs::read_to_string(&file).unwrap();
-        let changed = |from: &str, to: &str| {
+
+        // Replaces a text in the original file, and returns whether that edit needs a restart.
+        let needs_restart = |from: &str, to: &str| {
             std::fs::write(&file, text.replace(from, to)).unwrap();
-            differs_beyond_the_level(&running, &config::load(&file).unwrap())
+            differs_beyond_the_level(&startup_config, &config::load(&file).unwrap())
         };
-        assert!(!changed("# level = \"info\"", "level = \"debug\""));
-        assert!(changed("# rooms = ", "rooms = 7 # "));
+        assert!(!needs_restart("# level = \"info\"", "level = \"debug\""));
+        assert!(needs_restart("# rooms = ", "rooms = 7 # "));
     }
 }

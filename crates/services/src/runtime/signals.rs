@@ -1,5 +1,11 @@
-//! Signal handling: SIGTERM and SIGINT stop the server, a second one exits immediately, and SIGHUP
-//! reloads the certificate and the log level.
+//! Handles the Unix signals of a server's process.
+//!
+//! - SIGTERM and SIGINT stop the server cleanly. If it is already stopping, or has not started yet,
+//!   the process exits immediately.
+//! - SIGHUP reloads the certificates and the log level.
+//!
+//! The handlers are installed before the server starts, with [`Signals::install`]. Once the server
+//! is running, `Signals::forward_to` connects them to it.
 
 use std::io;
 use std::sync::{Arc, OnceLock};
@@ -13,42 +19,49 @@ use crate::logging;
 use crate::operator::stop_after_drain;
 use crate::runtime::reload::reload_all;
 
-/// Forwards signals to the server. Clones share their state.
+/// The connection between the signal handlers and the server. It is empty until the server has
+/// started. Clones share their state.
 #[derive(Clone, Default)]
 pub struct Signals(Arc<OnceLock<Server>>);
 
-/// The handles of a running server.
+/// What the signal handlers need from a running server.
 struct Server {
     inbox: InboxSender,
     reloader: CertificateReloader,
+    /// How long the server may *drain* before it stops: move its clients away, and wait until the
+    /// other servers have its data. With zero, it stops without draining.
     drain_limit: Duration,
 }
 
 impl Signals {
-    /// Handles signals until the runtime ends. Must be called inside a tokio runtime.
+    /// Spawns a task that handles signals until the runtime ends. Must be called inside a tokio
+    /// runtime.
     ///
     /// # Errors
-    /// The system error.
+    /// A signal handler could not be registered.
     pub fn install() -> io::Result<Self> {
-        let stop = [signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?];
+        let terminate = signal(SignalKind::terminate())?;
+        let interrupt = signal(SignalKind::interrupt())?;
+        let hangup = signal(SignalKind::hangup())?;
+
         let signals = Self::default();
-        tokio::spawn(signals.clone().run(stop, signal(SignalKind::hangup())?));
+        tokio::spawn(signals.clone().run(terminate, interrupt, hangup));
         Ok(signals)
     }
 
-    /// Forwards signals to this server. Before this call, there is nothing to shut down cleanly.
+    /// Makes all further signals act on a server that has started.
     pub(crate) fn forward_to(
         &self,
         inbox: InboxSender,
         reloader: CertificateReloader,
         drain_limit: Duration,
     ) {
-        // There is one server in a process.
+        // `set` fails only on a second call, and a process runs only one server.
         let _ = self.0.set(Server { inbox, reloader, drain_limit });
     }
 
-    async fn run(self, [mut terminate, mut interrupt]: [Signal; 2], mut hangup: Signal) {
-        let mut stopping = false;
+    async fn run(self, mut terminate: Signal, mut interrupt: Signal, mut hangup: Signal) {
+        let mut is_stopping = false;
         loop {
             tokio::select! {
                 _ = terminate.recv() => {}
@@ -58,14 +71,16 @@ impl Signals {
                     continue;
                 }
             }
+
+            // The signal is SIGTERM or SIGINT.
             match self.0.get() {
-                Some(server) if !stopping => {
-                    stopping = true;
+                Some(server) if !is_stopping => {
+                    is_stopping = true;
                     tracing::info!("asked to stop");
                     tokio::spawn(stop_after_drain(server.inbox.clone(), server.drain_limit));
                 }
                 Some(_) => {
-                    // What was acknowledged is on disk.
+                    // This is safe, because everything that the server has acknowledged is on disk.
                     tracing::warn!("asked to stop a second time: exiting immediately");
                     logging::flush();
                     std::process::exit(0);
@@ -86,7 +101,7 @@ impl Signals {
             // A server that is still starting reads its files anyway.
             let Some(server) = signals.0.get() else { return };
             match reload_all(&server.reloader).await {
-                Ok(what) => tracing::info!("reloaded: {what}"),
+                Ok(report) => tracing::info!("reloaded: {report}"),
                 Err(error) => tracing::error!("reload failed: {error}"),
             }
         });
