@@ -1,14 +1,20 @@
-//! The search index. It only proposes candidates, which `chatty_core::store::search` checks against
-//! the database, so it can be deleted at any time.
+//! This server's full-text index of messages, built with the `tantivy` library.
 //!
-//! A search reads the events that the index lacks from the logs. A message is therefore searchable
-//! as soon as it is durable, and the index is written rarely. If there is no index or it is far
-//! behind, the core's bounded scan answers.
+//! The index only proposes *candidates*: the keys of messages that may match a search.
+//! `chatty_core::store::search` checks each of them against the database. An outdated index
+//! therefore can't produce a wrong result, and the index can be deleted at any time.
+//!
+//! A background thread, the *indexer*, writes the index in batches. A search reads the events that
+//! are not indexed yet from the database. A message is therefore searchable as soon as it is
+//! *durable*, which means synced to this server's disk. If there is no index or it is far behind, a
+//! search scans a limited number of the newest messages instead.
+//!
+//! The rest of the server uses [`SearchIndex`]. Its parts are:
 //!
 //! - `schema`: the index's documents and terms
-//! - `folder`: its files: opening, verifying and deleting them
-//! - `indexer`: the thread that writes it
-//! - `candidates`: querying it
+//! - `folder`: opening, verifying and deleting the index's files
+//! - `indexer`: the thread that writes the index
+//! - `candidates`: querying the index
 
 mod candidates;
 mod folder;
@@ -24,7 +30,7 @@ use chatty_core::store::{Query, Reader, Rows, StoreError};
 use chatty_runtime::store::FjallReader;
 use tokio::sync::watch;
 
-use candidates::{CANDIDATES_MAX, Snapshot};
+use candidates::{CANDIDATES_MAX, Candidates, Snapshot};
 use indexer::Command;
 
 pub(crate) use candidates::UNINDEXED_MAX;
@@ -50,72 +56,90 @@ enum IndexError {
 pub(crate) struct IndexSettings {
     pub(crate) folder: PathBuf,
     pub(crate) is_enabled: bool,
-    /// The bytes that must stay free on the volume.
+    /// The bytes that must stay free on the volume. Indexing pauses rather than use them.
     pub(crate) disk_reserve: u64,
 }
 
-/// A handle to the index. Its thread ends with the last clone.
+/// A handle to the index. The indexer's thread ends when the last clone is dropped.
 #[derive(Clone)]
 pub(crate) struct SearchIndex {
     store: FjallReader,
     is_enabled: bool,
-    /// What searches use, if there is an index.
+    /// The version of the index that searches use, as the indexer has published it. `None` while
+    /// there is no usable index.
     snapshot: watch::Receiver<Option<Arc<Snapshot>>>,
+    /// Sends commands to the indexer.
     commands: tokio::sync::mpsc::Sender<Command>,
 }
 
 impl SearchIndex {
-    /// Starts the indexer. An index that is turned off is deleted.
+    /// Starts the indexer. If the index is turned off, the indexer deletes any files that it has.
     pub(crate) fn start(settings: IndexSettings, store: FjallReader) -> io::Result<Self> {
         let is_enabled = settings.is_enabled;
-        let (publisher, snapshot) = watch::channel(None);
-        let commands = indexer::spawn(settings, store.clone(), publisher)?;
+        let (snapshot_sender, snapshot) = watch::channel(None);
+        let commands = indexer::spawn(settings, store.clone(), snapshot_sender)?;
         Ok(Self { store, is_enabled, snapshot, commands })
     }
 
-    /// The number of durable events that the index lacks, or `None` if it is turned off.
+    /// The number of durable events that the index lacks, or `None` if the index is turned off.
     pub(crate) fn lag(&self) -> Option<u64> {
         let indexed = self.snapshot.borrow().as_ref().map(|snapshot| snapshot.cursor.vector());
         let durable = self.store.durable();
         self.is_enabled.then(|| durable.borrow().ahead_of(&indexed.unwrap_or_default()))
     }
 
-    /// Durably deletes the index's files, so that none holds a term of a text that was deleted,
-    /// expired or replaced before the call. Searches use the old index until it has been rebuilt.
+    /// Durably deletes the index's files, and makes the indexer rebuild them. Afterwards, no file
+    /// has the words of a text that was deleted, expired or replaced before the call. Until the new
+    /// index has caught up, searches use the old one, whose files are still mapped into memory.
     ///
-    /// It blocks, so async code must use `spawn_blocking`.
+    /// This blocks, so async code must use `spawn_blocking`.
     ///
     /// # Errors
     /// The files could not be deleted.
     pub(crate) fn purge(&self) -> io::Result<()> {
         let stopped = || io::Error::other("the search indexer has stopped");
-        let (done, result) = mpsc::channel();
-        self.commands.blocking_send(Command::Purge(done)).map_err(|_| stopped())?;
-        result.recv().map_err(|_| stopped())?
+        let (result_sender, result_receiver) = mpsc::channel();
+        self.commands.blocking_send(Command::Purge(result_sender)).map_err(|_| stopped())?;
+        result_receiver.recv().map_err(|_| stopped())?
     }
 
+    /// Answers a search with the index if possible, and otherwise by scanning the database.
     fn search(&self, query: &SearchQuery) -> Result<Found, StoreError> {
         let snapshot = self.snapshot.borrow().clone();
-        let proposed = snapshot.as_ref().map(|snapshot| snapshot.candidates(&self.store, query));
-        let candidates = match proposed {
+        let candidates = match &snapshot {
+            Some(snapshot) => self.candidates_in(snapshot, query)?,
             None => None,
-            Some(Ok(candidates)) => candidates,
-            Some(Err(IndexError::Store(error))) => return Err(error),
-            // The index is unusable, so it is rebuilt, and this search scans the database instead.
-            Some(Err(error)) => {
-                // If the queue is full, the index is about to be rebuilt anyway.
-                let _ = self.commands.try_send(Command::Rebuild(error));
-                None
-            }
         };
 
         self.store.with_view(|view| match candidates {
-            Some(keys) => search::check(view, query, keys.newest_first().map(Ok), CANDIDATES_MAX),
+            Some(candidates) => {
+                search::check(view, query, candidates.newest_first().map(Ok), CANDIDATES_MAX)
+            }
             None => search::scan(view, query),
         })
     }
+
+    /// Asks the index for candidates. Returns `None` if the index is too far behind or unusable. In
+    /// the second case, the indexer is told to rebuild it.
+    fn candidates_in(
+        &self,
+        snapshot: &Snapshot,
+        query: &SearchQuery,
+    ) -> Result<Option<Candidates>, StoreError> {
+        match snapshot.candidates(&self.store, query) {
+            Ok(candidates) => Ok(candidates),
+            // The database has failed, not the index.
+            Err(IndexError::Store(error)) => Err(error),
+            Err(error) => {
+                // If the queue is full, the index is about to be rebuilt anyway.
+                let _ = self.commands.try_send(Command::Rebuild(error));
+                Ok(None)
+            }
+        }
+    }
 }
 
+/// Answers searches, and passes all other queries on to the database.
 impl Reader for SearchIndex {
     fn read(&self, query: &Query) -> Result<Rows, StoreError> {
         match query {

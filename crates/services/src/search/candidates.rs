@@ -1,4 +1,11 @@
-//! Finds the newest messages that may match a search, in the index and in the events after it.
+//! Finds the *candidates* for a search: the keys of the newest messages that may match it. The
+//! caller checks each candidate against the database, so a false candidate only costs time.
+//!
+//! [`Snapshot::candidates`] combines two sources. It reads the events that are not indexed yet from
+//! the database, and it queries the index for all others.
+//!
+//! The index is made with `tantivy`. It has one *document* for each version of a message, and keeps
+//! the documents in immutable *segments*. A *token* is a searchable unit of text, usually a word.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -12,32 +19,38 @@ use tantivy::query::{BooleanQuery, EnableScoring, PhraseQuery, Query, TermSetQue
 use tantivy::{DocId, Index, IndexReader, ReloadPolicy, Searcher, SegmentReader, Term};
 
 use super::IndexError;
-use super::folder::guarded;
+use super::folder::catch_index_panic;
 use super::schema::{Fields, HLC, ORIGIN, SEQ, schema, term_query};
 use crate::follower::{Cursor, Follower};
 
 /// The maximum number of candidates that one search checks.
 pub(super) const CANDIDATES_MAX: usize = 1000;
-/// The maximum number of unindexed events that a search reads.
+/// The maximum number of unindexed events that a search reads. With more, it doesn't use the index.
 pub(crate) const UNINDEXED_MAX: u64 = 16_384;
-/// The maximum size of those events.
+/// The same limit for the total size of the unindexed events.
 const UNINDEXED_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// The maximum number of a query's tokens that are looked up. The check applies the others.
+/// The maximum number of a query's tokens that are looked up in the index. Further tokens only take
+/// effect when the candidates are checked.
 const TOKENS_MAX: usize = 12;
 
-/// The index as of one commit.
+/// The error for a document from which the key of its message can't be read.
+const NO_KEY: IndexError = IndexError::Invalid("a document has no position");
+
+/// A read-only view of the index as of one commit.
 pub(super) struct Snapshot {
     searcher: Searcher,
     fields: Fields,
-    /// The events that it has indexed.
+    /// How far each log was indexed at that commit.
     pub(super) cursor: Cursor,
 }
 
-/// The newest candidates. There is one more than is checked, to show that the list goes on.
+/// The newest candidates found so far. The set holds one more than [`CANDIDATES_MAX`], so that the
+/// check can tell whether there are further candidates.
 #[derive(Default)]
 pub(super) struct Candidates(BTreeSet<Key>);
 
 impl Candidates {
+    /// Adds a candidate. If the set is then too large, its oldest candidate is dropped.
     fn insert(&mut self, key: Key) {
         self.0.insert(key);
         if self.0.len() > CANDIDATES_MAX + 1 {
@@ -45,9 +58,11 @@ impl Candidates {
         }
     }
 
-    /// Whether a message with this timestamp may be new enough to be added.
+    /// Whether a message with this timestamp could stay in the set: either the set is not full, or
+    /// the message is at least as new as the oldest candidate.
     fn has_room_for(&self, hlc: Hlc) -> bool {
-        self.0.len() <= CANDIDATES_MAX || self.0.first().is_some_and(|oldest| oldest.hlc <= hlc)
+        let is_full = self.0.len() > CANDIDATES_MAX;
+        !is_full || self.0.first().is_some_and(|oldest| oldest.hlc <= hlc)
     }
 
     pub(super) fn newest_first(self) -> impl Iterator<Item = Key> {
@@ -60,7 +75,9 @@ impl Snapshot {
     pub(super) fn of(index: &Index, cursor: Cursor) -> Result<Self, IndexError> {
         let reader: IndexReader =
             index.reader_builder().reload_policy(ReloadPolicy::Manual).try_into()?;
-        Ok(Self { searcher: reader.searcher(), fields: schema().1, cursor })
+        let searcher = reader.searcher();
+        let (_, fields) = schema();
+        Ok(Self { searcher, fields, cursor })
     }
 
     /// The candidates for a search, or `None` if the index is too far behind.
@@ -69,37 +86,41 @@ impl Snapshot {
         store: &FjallReader,
         query: &SearchQuery,
     ) -> Result<Option<Candidates>, IndexError> {
-        let Some(mut candidates) = self.unindexed(store, query)? else { return Ok(None) };
-        guarded(|| self.add_indexed(query, &mut candidates))?;
+        let Some(mut candidates) = self.unindexed_matches(store, query)? else { return Ok(None) };
+        catch_index_panic(|| self.add_indexed_matches(query, &mut candidates))?;
         Ok(Some(candidates))
     }
 
-    /// The matching messages among the events that are not indexed, unless there are too many.
-    fn unindexed(
+    /// Finds the matching messages among the events that are not indexed yet. Returns `None` if
+    /// those events exceed [`UNINDEXED_MAX`] or [`UNINDEXED_BYTES_MAX`].
+    fn unindexed_matches(
         &self,
         store: &FjallReader,
         query: &SearchQuery,
     ) -> Result<Option<Candidates>, IndexError> {
-        if query.within.ahead_of(&self.cursor.vector()) > UNINDEXED_MAX {
+        // `query.within` is the vector of the events that are on this server's disk.
+        let unindexed_count = query.within.ahead_of(&self.cursor.vector());
+        if unindexed_count > UNINDEXED_MAX {
             return Ok(None);
         }
 
         let mut follower = Follower::new(store.clone(), self.cursor.clone());
         let mut candidates = Candidates::default();
-        let mut bytes = 0;
-        while bytes <= UNINDEXED_BYTES_MAX {
+        let mut bytes_read = 0;
+        while bytes_read <= UNINDEXED_BYTES_MAX {
             let entries = follower.read(&query.within)?;
             if entries.is_empty() {
                 return Ok(Some(candidates));
             }
 
-            bytes += entries.iter().map(|entry| entry.event.cost()).sum::<usize>();
+            bytes_read += entries.iter().map(|entry| entry.event.cost()).sum::<usize>();
             store.with_view(|view| {
                 let mut messages = CurrentMessages::new(view);
                 for entry in entries.iter().filter(|entry| query.rooms.contains(&entry.event.room))
                 {
-                    if let Some(message) =
-                        messages.written_by(entry)?.filter(|message| query.is_match(message))
+                    // `written_by` returns the message that the event posts or edits, if any.
+                    if let Some(message) = messages.written_by(entry)?
+                        && query.is_match(&message)
                     {
                         candidates.insert(message.key());
                     }
@@ -110,97 +131,119 @@ impl Snapshot {
         Ok(None)
     }
 
-    fn add_indexed(&self, query: &SearchQuery, found: &mut Candidates) -> Result<(), IndexError> {
+    /// Adds the index's newest matches to `candidates`.
+    fn add_indexed_matches(
+        &self,
+        query: &SearchQuery,
+        candidates: &mut Candidates,
+    ) -> Result<(), IndexError> {
+        // A `Weight` is tantivy's name for a query that is prepared to run on segments.
         let scoring = EnableScoring::disabled_from_searcher(&self.searcher);
         let weight = self.index_query(query).weight(scoring)?;
-        let segments = self.searcher.segment_readers().iter().map(KeyColumns::of);
-        let mut segments = segments.collect::<Result<Vec<_>, _>>()?;
 
-        // Newest first, so that a common word needs only the first segments.
-        segments.sort_by_key(|columns| Reverse(columns.hlc.max_value()));
-        let wanted = query.keys.start.hlc..=query.keys.end.hlc;
-        for columns in segments {
-            let [oldest, newest] =
-                [columns.hlc.min_value(), columns.hlc.max_value()].map(Hlc::from_bits);
-            if oldest > *wanted.end() || newest < *wanted.start() || !found.has_room_for(newest) {
+        // Begin with the newest segments. A common word soon fills the set of candidates, so that
+        // the older segments can be skipped.
+        let segments = self.searcher.segment_readers().iter().map(Segment::open);
+        let mut segments = segments.collect::<Result<Vec<_>, _>>()?;
+        segments.sort_by_key(|segment| Reverse(segment.hlc.max_value()));
+
+        let time_range = query.keys.start.hlc..=query.keys.end.hlc;
+        for segment in segments {
+            let oldest = Hlc::from_bits(segment.hlc.min_value());
+            let newest = Hlc::from_bits(segment.hlc.max_value());
+            let is_out_of_range = oldest > *time_range.end() || newest < *time_range.start();
+            if is_out_of_range || !candidates.has_room_for(newest) {
                 continue;
             }
 
             let mut documents = Vec::new();
-            weight.for_each_no_score(columns.segment, &mut |some| {
-                documents.extend_from_slice(some)
+            weight.for_each_no_score(segment.reader, &mut |batch| {
+                documents.extend_from_slice(batch)
             })?;
 
+            // Later documents tend to be newer. The timestamp is cheap to read, so it rules out
+            // documents before their whole key is read.
             for document in documents.into_iter().rev() {
-                let hlc = Hlc::from_bits(columns.hlc.first(document).unwrap_or_default());
-                if !wanted.contains(&hlc)
-                    || !found.has_room_for(hlc)
-                    || columns.segment.is_deleted(document)
+                let hlc = Hlc::from_bits(segment.hlc.first(document).unwrap_or_default());
+                if !time_range.contains(&hlc)
+                    || !candidates.has_room_for(hlc)
+                    || segment.reader.is_deleted(document)
                 {
                     continue;
                 }
 
-                let key = columns.key(document, hlc).ok_or(NO_KEY)?;
+                let key = segment.key(document, hlc).ok_or(NO_KEY)?;
                 if query.keys.contains(&key) {
-                    found.insert(key);
+                    candidates.insert(key);
                 }
             }
         }
         Ok(())
     }
 
-    /// A query that matches at least the documents whose text matches. It has only the permitted
-    /// rooms, so that other rooms' messages never take the place of a candidate.
+    /// Translates a search into a query for the index, which may match more messages than the
+    /// search does. It is limited to the searched rooms, so that messages of other rooms never take
+    /// the place of a candidate.
     fn index_query(&self, query: &SearchQuery) -> BooleanQuery {
         let fields = self.fields;
         let rooms = TermSetQuery::new(query.rooms.iter().map(|room| fields.room_term(*room)));
-        let mut all: Vec<Box<dyn Query>> = vec![Box::new(rooms)];
+        let mut conditions: Vec<Box<dyn Query>> = vec![Box::new(rooms)];
         if !query.authors.is_empty() {
             let authors = query.authors.iter().map(|author| fields.author_term(*author));
-            all.push(Box::new(TermSetQuery::new(authors)));
+            conditions.push(Box::new(TermSetQuery::new(authors)));
         }
 
-        let mut left = TOKENS_MAX;
+        // A phrase is a run of tokens that must occur in a row. Its last token may be a prefix,
+        // which only has to match the start of a word.
+        let mut tokens_left = TOKENS_MAX;
         for phrase in query.pattern.phrases() {
-            let terms = phrase.whole_tokens().take(left).map(|token| fields.token_term(token));
-            let mut terms: Vec<Term> = terms.collect();
-            left -= terms.len();
+            let tokens = phrase.whole_tokens().take(tokens_left);
+            let mut terms: Vec<Term> = tokens.map(|token| fields.token_term(token)).collect();
+            tokens_left -= terms.len();
+
+            // A `PhraseQuery` needs at least two terms.
             if terms.len() > 1 {
-                all.push(Box::new(PhraseQuery::new(terms)));
-            } else {
-                all.extend(terms.pop().map(term_query));
+                conditions.push(Box::new(PhraseQuery::new(terms)));
+            } else if let Some(only_term) = terms.pop() {
+                conditions.push(term_query(only_term));
             }
 
-            if let Some(prefix) = phrase.prefix().filter(|_| left > 0) {
-                left -= 1;
-                all.push(fields.prefix_query(prefix));
+            if let Some(prefix) = phrase.prefix()
+                && tokens_left > 0
+            {
+                tokens_left -= 1;
+                conditions.push(fields.prefix_query(prefix));
             }
         }
-        BooleanQuery::intersection(all)
+        BooleanQuery::intersection(conditions)
     }
 }
 
-const NO_KEY: IndexError = IndexError::Invalid("a document has no position");
-
-/// The keys of a segment's documents.
-struct KeyColumns<'a> {
-    segment: &'a SegmentReader,
+/// One segment of the index, with a column for each of the three parts of a message's [`Key`]. A
+/// column has one value for each document, which `first(document)` returns.
+struct Segment<'a> {
+    reader: &'a SegmentReader,
     hlc: Column<u64>,
     origin: BytesColumn,
     seq: Column<u64>,
 }
 
-impl<'a> KeyColumns<'a> {
-    fn of(segment: &'a SegmentReader) -> Result<Self, IndexError> {
-        let columns = segment.fast_fields();
+impl<'a> Segment<'a> {
+    fn open(reader: &'a SegmentReader) -> Result<Self, IndexError> {
+        let columns = reader.fast_fields();
         let origin = columns.bytes(ORIGIN)?.ok_or(NO_KEY)?;
-        Ok(Self { segment, hlc: columns.u64(HLC)?, origin, seq: columns.u64(SEQ)? })
+        Ok(Self { reader, hlc: columns.u64(HLC)?, origin, seq: columns.u64(SEQ)? })
     }
 
+    /// The key of a document's message, whose timestamp `hlc` the caller has already read. `None`
+    /// if a part is missing or malformed.
     fn key(&self, document: DocId, hlc: Hlc) -> Option<Key> {
-        let mut origin = Vec::new();
-        self.origin.ord_to_bytes(self.origin.ords().first(document)?, &mut origin).ok()?;
-        let origin = Origin::from_bytes(origin.try_into().ok()?);
+        // A bytes column stores each distinct value once, and a document has its value's ordinal.
+        let ordinal = self.origin.ords().first(document)?;
+        let mut origin_bytes = Vec::new();
+        self.origin.ord_to_bytes(ordinal, &mut origin_bytes).ok()?;
+
+        let origin = Origin::from_bytes(origin_bytes.try_into().ok()?);
         Some(Key { hlc, origin, seq: self.seq.first(document)? })
     }
 }
