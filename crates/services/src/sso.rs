@@ -2,10 +2,18 @@
 //!
 //! This module talks to the identity provider, and turns a login there into a *proof*: a secret
 //! with which that user can log in at any server. The core exchanges proofs for accounts and
-//! tokens. The HTTP routes are in `gateway::web`.
+//! tokens. The HTTP routes in `gateway::web` call [`SingleSignOn`] twice for each login:
 //!
-//! A *probe* is a check of whether users could log in at the provider now. Logins use the provider
-//! that the latest probe has discovered.
+//! 1. [`SingleSignOn::start`] returns the URL of the provider's login page.
+//! 2. The provider sends the browser back with a code. [`SingleSignOn::finish`] exchanges the code
+//!    for *claims* about the user, checks that the operator's rules *admit* that user to the chat,
+//!    and returns the proof.
+//!
+//! A *probe* is a check of whether users could log in at the provider now. A background task
+//! repeats it. Each probe fetches the provider's metadata, and logins use that of the latest probe.
+//!
+//! As in OpenID Connect, the *client* here is the cluster, as the provider knows it. An *origin* is
+//! a web origin, such as `https://chat.example.org`.
 
 mod admission;
 mod claims;
@@ -46,40 +54,49 @@ const PROBE_WAIT: Duration = Duration::from_secs(2);
 
 /// One server's side of single sign-on. It works only while [`probe::run`] is running.
 pub(crate) struct SingleSignOn {
+    /// The cluster's key, which encrypts the client secret and the state of unfinished logins.
     key: TokenKey,
     cluster: ClusterWatch,
     inbox: InboxSender,
     /// Lists the origins at which users open the web app.
     origins: Box<dyn Fn() -> Vec<String> + Send + Sync>,
+    /// The result of the latest probe, or `None` until the first has finished.
     last_probe: watch::Sender<Option<Probe>>,
     /// Asks the probing task for a new probe.
     demand: Notify,
+    /// Limits the failed logins of each IP address.
     throttle: Mutex<Throttle>,
 }
 
 /// What the login screen needs to know.
 #[derive(Serialize)]
 pub(crate) struct ProviderInfo {
+    /// The provider's display name, or `None` if single sign-on is not set up.
     name: Option<String>,
+    /// Whether the provider responds, so that a login is worth trying.
     reachable: bool,
 }
 
-/// The provider's login page, and the encrypted state that the browser keeps until it returns.
+/// The result of [`SingleSignOn::start`].
 #[derive(Serialize)]
 pub(crate) struct StartedLogin {
+    /// The provider's login page.
     url: String,
+    /// The encrypted state of the login, which the browser keeps until it returns.
     login: Secret,
 }
 
-/// A user who is authenticated and admitted.
+/// The result of [`SingleSignOn::finish`] for a user who is authenticated and admitted.
 #[derive(Serialize)]
 pub(crate) struct FinishedLogin {
     proof: Secret,
+    /// The user's full name, or their user name if the provider has given no full name.
     name: String,
     /// Their user name at the provider, to suggest at the next login.
     hint: String,
 }
 
+/// The URL at `origin` to which the provider sends a browser back.
 fn redirect_to(origin: &str) -> Result<RedirectUrl, SsoError> {
     RedirectUrl::new(format!("{origin}{CALLBACK_PATH}"))
         .map_err(|_| ErrorKind::ForeignAddress.error("the return address is not a URL"))
@@ -103,12 +120,12 @@ impl SingleSignOn {
         })
     }
 
-    /// The stored cluster settings.
+    /// The current values of the cluster settings, which include those of single sign-on.
     pub(crate) fn values(&self) -> SettingValues {
         self.cluster.borrow().settings.clone()
     }
 
-    /// The addresses to register at the provider.
+    /// The redirect URLs that the operator must register at the provider, one for each origin.
     pub(crate) fn redirects(&self) -> Vec<RedirectUrl> {
         (self.origins)().iter().filter_map(|origin| redirect_to(origin).ok()).collect()
     }
@@ -118,7 +135,8 @@ impl SingleSignOn {
         SSO_CLIENT_SECRET.encrypt(&self.key, secret)
     }
 
-    /// Tries settings against the provider, and describes them.
+    /// Checks that the provider responds, and accepts the client that `values` describe. Returns a
+    /// report for the operator.
     pub(crate) async fn check(&self, values: &SettingValues) -> Result<String, SsoError> {
         let settings = SsoSettings::read(values, &self.key)?;
         let mut provider = Provider::discover(Arc::new(settings)).await?;
@@ -134,9 +152,10 @@ impl SingleSignOn {
         ))
     }
 
-    /// Fails while the last login, at any server, has shown that the provider rejects the stored
-    /// settings.
+    /// Returns an error if the provider has rejected the client during a user's login, at any
+    /// server. The error lasts until a login succeeds or the client's settings change.
     pub(crate) async fn check_last_login(&self) -> Result<(), SsoError> {
+        // The response is `None` if the server is stopping.
         match self.inbox.request(|replica, _| replica.is_provider_client_rejected()).await {
             Some(true) => Err(ErrorKind::Misconfigured.error(
                 "the last login failed because of this client's settings, and the server's log has the reason; \
@@ -146,7 +165,8 @@ impl SingleSignOn {
         }
     }
 
-    /// The latest probe of the current settings. If it is stale, this briefly waits for a new one.
+    /// Returns the latest probe, or `None` if the current settings have not been probed yet. If the
+    /// latest probe is stale, this first asks for a new one, and waits up to [`PROBE_WAIT`] for it.
     async fn recent_probe(&self) -> Option<Probe> {
         let mut probes = self.last_probe.subscribe();
         let values = self.values();
@@ -160,6 +180,7 @@ impl SingleSignOn {
         self.last_probe.borrow().clone().filter(|probe| probe.values == values)
     }
 
+    /// Returns the provider that a recent probe has found, or the reason why there is none.
     async fn provider(&self) -> Result<Arc<Provider>, SsoError> {
         match self.recent_probe().await {
             Some(probe) => probe.provider,
@@ -167,15 +188,21 @@ impl SingleSignOn {
         }
     }
 
+    /// Describes the provider for the login screen.
     pub(crate) async fn info(&self) -> ProviderInfo {
         let values = self.values();
-        let name = values.get(SSO_ISSUER).map(|_| values.get_or_default(SSO_NAME).to_owned());
+        let is_set_up = values.get(SSO_ISSUER).is_some();
+        let name = is_set_up.then(|| values.get_or_default(SSO_NAME).to_owned());
         let reachable =
-            name.is_some() && self.recent_probe().await.is_some_and(|probe| probe.is_reachable());
+            is_set_up && self.recent_probe().await.is_some_and(|probe| probe.is_reachable());
         ProviderInfo { name, reachable }
     }
 
-    /// Begins a login that returns to one of the cluster's origins.
+    /// Begins a login that returns to `origin`. The caller must have checked that this origin is
+    /// the cluster's.
+    ///
+    /// With `is_silent`, the provider returns at once, with an error if it would have to ask the
+    /// user. `hint` is the user name that its login page should suggest.
     pub(crate) async fn start(
         &self,
         origin: &str,
@@ -190,33 +217,41 @@ impl SingleSignOn {
         })
     }
 
-    /// Finishes a login that any server began. `response` is the query of the provider's redirect.
+    /// Finishes a login that any server began. `sealed_login` is the state that [`Self::start`]
+    /// returned, `response` is the query of the provider's redirect, and `from` is the browser's
+    /// address.
     pub(crate) async fn finish(
         &self,
-        login: &Secret,
+        sealed_login: &Secret,
         response: &str,
         from: IpAddr,
     ) -> Result<FinishedLogin, SsoError> {
         let provider = self.provider().await?;
         let SsoSettings { issuer, admission, .. } = &*provider.settings;
-        let login = PendingLogin::open(login, &self.key, issuer, SystemTime::now())?;
-        if !self.throttle().try_attempt(from, Instant::now()) {
+        let login = PendingLogin::open(sealed_login, &self.key, issuer, SystemTime::now())?;
+
+        // Every attempt counts against the address's limit, and a successful one is refunded below.
+        let is_allowed = self.throttle().try_attempt(from, Instant::now());
+        if !is_allowed {
             return Err(ErrorKind::Busy.error("too many logins have failed; try again in a minute"));
         }
 
-        let claims = match login.code_in(response) {
+        // Ask the provider who the user is.
+        let login_result = match login.code_in(response) {
             Ok(code) => provider.authenticate(&login, code).await,
             Err(error) => Err(error),
         };
-        self.report_client_status(&claims);
-        let claims =
-            claims.inspect_err(|error| tracing::warn!(%from, "single sign-on failed: {error}"))?;
+        self.report_client_status(&login_result);
+        let claims = login_result
+            .inspect_err(|error| tracing::warn!(%from, "single sign-on failed: {error}"))?;
         self.throttle().refund(from);
 
+        // Apply the operator's rules on who is admitted, and who is an administrator.
         let mut identity = claims.identity(issuer);
         if let Err(error) = admission.check(&claims) {
             tracing::info!(user = ?identity.user_name, "single sign-on refused: {error}");
             if error.kind == ErrorKind::NotAdmitted {
+                // If the user already has an account, the replica pauses it.
                 self.inbox.submit(move |replica, now| replica.provider_denied(now, &identity));
             }
             return Err(error);
@@ -235,13 +270,14 @@ impl SingleSignOn {
         Ok(FinishedLogin { proof, name, hint })
     }
 
-    /// Tells the replica whether the provider rejects this client, if a login has shown that.
+    /// If a login shows whether the provider accepts the client, tells the replica and asks for a
+    /// new probe. All servers treat a rejected client as an outage of single sign-on.
     fn report_client_status(&self, login_result: &Result<Claims, SsoError>) {
         let is_rejected = match login_result {
             Ok(_) => false,
             Err(error) if error.kind == ErrorKind::Misconfigured => true,
-            // A browser can make up the error in a response, so only the provider's own rejection
-            // counts as an outage.
+            // Other errors prove nothing about the client. In particular, a browser can make up the
+            // error in a redirect's query.
             Err(_) => return,
         };
         self.inbox.submit(move |replica, now| replica.provider_login_tried(now, is_rejected));

@@ -1,7 +1,11 @@
-//! Identifies the cluster to push services (VAPID, RFC 8292).
+//! Identifies the cluster to Web Push services (VAPID, RFC 8292).
 //!
-//! A subscription is tied to one public key. The key pair is derived from `token.key`, so every
-//! server can push to every subscription.
+//! A browser subscribes to notifications with the cluster's public key. Its push service then
+//! accepts only requests with a *token*, a JWT that is signed with the matching private key. This
+//! module makes the `Authorization` header that contains the token.
+//!
+//! The key pair is derived from the [`TokenKey`], the secret that all servers share. Every server
+//! can therefore push to every subscription.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -21,69 +25,86 @@ use serde_json::json;
 
 /// The label with which the key pair is derived. Changing it would invalidate all subscriptions.
 const PURPOSE: &str = "chatty web push key";
-/// A token is used for one period, because Apple asks for no more than one an hour. It expires at
-/// the end of the next period, well within the limit of 24 hours.
+/// Time is divided into periods of this length, and a push service gets the same token throughout a
+/// period. Apple asks for no more than one new token an hour.
 const PERIOD: Duration = Duration::from_secs(6 * 3600);
-/// The maximum number of push services whose tokens are cached.
-const TOKENS_MAX: usize = 64;
+/// The maximum number of cached headers.
+const HEADERS_MAX: usize = 64;
 
 /// The cluster's key pair and the tokens signed with it.
 pub(super) struct Vapid {
     key: EcdsaKeyPair,
+    /// The `mailto:` or `https:` URL at which a push service can contact the operator.
     contact: String,
-    /// The `Authorization` headers, by period and push service.
+    /// The cached `Authorization` headers, by period number and push service.
     headers: Mutex<BTreeMap<(u64, Authority), String>>,
 }
 
 impl Vapid {
+    /// Derives the key pair. The same `token_key` always gives the same pair.
     pub(super) fn new(token_key: &TokenKey, contact: String) -> io::Result<Self> {
-        // One candidate in 2^32 is not a valid scalar, so further ones are tried.
+        // About one attempt in 2^32 gives an invalid key, so take the first attempt that succeeds.
         let key = (0..=u8::MAX).find_map(|attempt| derive_key(token_key, attempt));
         let key =
             key.ok_or_else(|| io::Error::other("cannot derive the key for push notifications"))?;
         Ok(Self { key, contact, headers: Mutex::default() })
     }
 
-    /// The public key as an uncompressed point.
+    /// The public key as an uncompressed elliptic curve point, which is the form that browsers
+    /// take.
     pub(super) fn public_key(&self) -> Vec<u8> {
         self.key.public_key().as_ref().to_vec()
     }
 
-    /// The `Authorization` header for a push service.
+    /// Returns the `Authorization` header for the push service with the host and port `service`.
+    /// Fails only if the token can't be signed.
     pub(super) fn authorization(
         &self,
-        to: &Authority,
+        service: &Authority,
         now: SystemTime,
     ) -> Result<String, Unspecified> {
-        let period = unix_ms(now) / 1000 / PERIOD.as_secs();
+        let unix_seconds = unix_ms(now) / 1000;
+        let period_number = unix_seconds / PERIOD.as_secs();
         let mut headers = self.headers.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(header) = headers.get(&(period, to.clone())) {
+        if let Some(header) = headers.get(&(period_number, service.clone())) {
             return Ok(header.clone());
         }
 
-        // The token is a JWT that expires at the end of the next period.
-        let expires = (period + 2) * PERIOD.as_secs();
-        let claims = json!({ "aud": format!("https://{to}"), "exp": expires, "sub": self.contact });
-        let parts = [json!({ "typ": "JWT", "alg": "ES256" }), claims];
-        let signed = parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
-        let signature =
-            URL_SAFE_NO_PAD.encode(self.key.sign(&SystemRandom::new(), signed.as_bytes())?);
-        let key = URL_SAFE_NO_PAD.encode(self.key.public_key());
-        let header = format!("vapid t={signed}.{signature}, k={key}");
+        // The token expires at the end of the next period, well within the RFC's limit of 24 hours.
+        let expires_at = (period_number + 2) * PERIOD.as_secs();
+        let header = self.sign_header(service, expires_at)?;
 
-        if headers.len() >= TOKENS_MAX {
+        if headers.len() >= HEADERS_MAX {
+            // The first entry is from the oldest period.
             headers.pop_first();
         }
-        headers.insert((period, to.clone()), header.clone());
+        headers.insert((period_number, service.clone()), header.clone());
         Ok(header)
+    }
+
+    /// Makes an `Authorization` header with a new token. `expires_at` is in Unix seconds.
+    fn sign_header(&self, service: &Authority, expires_at: u64) -> Result<String, Unspecified> {
+        let jwt_header = json!({ "typ": "JWT", "alg": "ES256" });
+        let claims =
+            json!({ "aud": format!("https://{service}"), "exp": expires_at, "sub": self.contact });
+        let signing_input =
+            [jwt_header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
+
+        let signature = self.key.sign(&SystemRandom::new(), signing_input.as_bytes())?;
+        let signature = URL_SAFE_NO_PAD.encode(signature);
+        let public_key = URL_SAFE_NO_PAD.encode(self.key.public_key());
+        Ok(format!("vapid t={signing_input}.{signature}, k={public_key}"))
     }
 }
 
-/// Derives a candidate for the key pair. Returns `None` if it is not a valid P-256 key.
+/// Derives a key pair from `token_key` and the number of the attempt. Returns `None` if the derived
+/// bytes are not a valid P-256 private key.
 fn derive_key(token_key: &TokenKey, attempt: u8) -> Option<EcdsaKeyPair> {
+    // `sign` returns a MAC of 16 bytes, and a private key has 32.
     let half = |index: u8| token_key.sign(PURPOSE, &[attempt, index]).to_be_bytes();
     let secret = [half(0), half(1)].concat();
 
+    // `ring` needs both keys of the pair, so `p256` computes the public key.
     let is_compressed = false;
     let public =
         p256::SecretKey::from_slice(&secret).ok()?.public_key().to_sec1_point(is_compressed);
@@ -98,8 +119,8 @@ fn derive_key(token_key: &TokenKey, attempt: u8) -> Option<EcdsaKeyPair> {
 mod tests {
     use super::*;
 
-    fn vapid(key: u8) -> Vapid {
-        Vapid::new(&TokenKey::new([key; 32]), "mailto:ann@example.org".into()).unwrap()
+    fn vapid(key_byte: u8) -> Vapid {
+        Vapid::new(&TokenKey::new([key_byte; 32]), "mailto:ann@example.org".into()).unwrap()
     }
 
     #[test]
