@@ -39,16 +39,13 @@ fn collect_fields(html: &str) -> BTreeMap<String, String> {
     let mut content = None;
 
     // An SVG image can have a `title` element too, which is not the page's title.
-    let mut is_in_svg = false;
+    let mut open_svgs = 0_usize;
 
     // The tokenizer passes what it finds to this callback. Its default emitter is not used, because
     // that queues an error for each invalid character, at a hundred times the character's size.
     let mut emitter = CallbackEmitter::new(|event: CallbackEvent<'_>, _: Span<()>| {
         match event {
             CallbackEvent::OpenStartTag { name } => {
-                if name == b"svg" {
-                    is_in_svg = true;
-                }
                 tag = name.to_vec();
                 key = None;
                 content = None;
@@ -64,17 +61,20 @@ fn collect_fields(html: &str) -> BTreeMap<String, String> {
                 _ => {}
             },
             // This is the `>` of a start tag, so all of its attributes have been seen.
-            CallbackEvent::CloseStartTag { .. } => {
+            CallbackEvent::CloseStartTag { self_closing } => {
+                if tag == b"svg" && !self_closing {
+                    open_svgs += 1;
+                }
                 if let Some((key, value)) = key.zip(content.take()) {
                     add(key, value);
                 }
             }
-            CallbackEvent::String { value } if tag == b"title" && !is_in_svg => {
+            CallbackEvent::String { value } if tag == b"title" && open_svgs == 0 => {
                 add("title", to_text(value))
             }
             CallbackEvent::EndTag { name } => {
                 if name == b"svg" {
-                    is_in_svg = false;
+                    open_svgs = open_svgs.saturating_sub(1);
                 }
                 tag.clear();
             }
@@ -156,13 +156,13 @@ pub(super) fn preview(
     let (html, _, _) = encoding.decode(bytes);
     let fields = collect_fields(&html);
 
-    // Returns the first of these fields that the page has, as a line.
+    // Returns the first of these fields that has visible text, as a line.
     let first_of = |keys: &[&str], max_chars| {
-        keys.iter().find_map(|key| fields.get(*key)).map(|text| single_line(text, max_chars))
+        let texts = keys.iter().filter_map(|key| fields.get(*key));
+        texts.map(|text| single_line(text, max_chars)).find(|line| !line.is_empty())
     };
 
-    let title =
-        first_of(&["og:title", "title"], TITLE_CHARS_MAX).filter(|title| !title.is_empty())?;
+    let title = first_of(&["og:title", "title"], TITLE_CHARS_MAX)?;
     let site = first_of(&["og:site_name"], SITE_CHARS_MAX)
         .unwrap_or_else(|| single_line(host, SITE_CHARS_MAX));
     let description =
@@ -193,6 +193,18 @@ mod tests {
             read("text/html", long.as_bytes()).unwrap()[1].chars().count(),
             TITLE_CHARS_MAX + 1
         );
+    }
+
+    #[test]
+    fn title_is_found_after_images_and_an_invisible_open_graph_title() {
+        for before in [
+            "<svg/>",
+            "<svg><svg></svg><title>Icon</title></svg>",
+            "<meta property=og:title content='\x01'>",
+        ] {
+            let html = format!("{before}<title>Plain</title>");
+            assert_eq!(read("text/html", html.as_bytes()).unwrap()[1], "Plain", "{before}");
+        }
     }
 
     #[test]
