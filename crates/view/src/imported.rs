@@ -1,16 +1,23 @@
 //! Tracks the imported rooms that hold the earlier history of direct conversations.
 //!
-//! An import from another chat turns each direct conversation there into a room. If Ann and Bob
-//! both have accounts here, that room becomes a *history room*: Ann sees its messages in her direct
-//! conversation with Bob. The history room stays among the view's conversations, where it holds its
-//! subscription and its unread count, but front ends never see it.
+//! Suppose that Ann and Bob wrote to each other in another chat. An import stores those messages in
+//! a room of their own, with imported identities as the authors.
 //!
-//! A request about a message must name the room in which the message is stored, and a
-//! [`MessageRef`] has no room. So [`ImportedDirects::room_of`] applies a *default rule*: a message
-//! whose author is an imported identity is in the conversation's first history room, and any other
-//! message is in the direct conversation itself. Only the exceptions are remembered.
+//! If both have accounts here, their new messages go to an ordinary direct conversation. Ann sees
+//! the imported messages there too, and the room that stores them is called a *history room*. It
+//! stays among the view's conversations, where it holds its subscription and its unread count, but
+//! front ends never see it.
+//!
+//! So one conversation on screen can show messages that are stored in several rooms. A request
+//! about a message must name the right room, but a [`MessageRef`] doesn't include it.
+//! [`ImportedDirects::room_of`] finds the room by a *default rule*:
+//!
+//! - A message by an imported identity is in the conversation's first history room.
+//! - Any other message is in the direct conversation itself.
+//!
+//! A message's room is remembered only if this rule is wrong for it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, btree_set};
 
 use chatty_protocol::features::room::imported_direct::DirectState;
 use chatty_protocol::id::{AccountId, RoomId};
@@ -31,8 +38,8 @@ pub(crate) struct ImportedDirects {
     /// How to present each such room: for example as a history room, or as a group. A server sends
     /// a room's state before it lists the room.
     pub(crate) states: BTreeMap<RoomId, DirectState>,
-    /// The history rooms that the user is a member of, each paired with the other user of its
-    /// direct conversation.
+    /// Links each direct conversation to its history rooms, as pairs of the conversation's other
+    /// user and a history room. It has only the rooms that this client's user is a member of.
     pub(crate) links: BTreeSet<(AccountId, RoomId)>,
     /// The history room of each message for which the default rule is wrong: those of a second
     /// import, and those that older clients sent to a history room.
@@ -65,16 +72,20 @@ impl ImportedDirects {
         self.shown_in(conv).map_or(conv, |(direct, _)| direct)
     }
 
-    /// The history rooms of a direct conversation, in the order of their IDs. A room has none.
+    /// The history rooms that hold the earlier messages of `conv`, in the order of their IDs. Only
+    /// a direct conversation has any.
     pub(crate) fn earlier(&self, conv: ConversationId) -> impl Iterator<Item = RoomId> {
-        // `links` is sorted by user, so this range has all rooms of one user.
-        let range = match conv {
+        let links_of_conv = match conv {
             ConversationId::Person(peer) => {
-                Some((peer, RoomId::new(0))..=(peer, RoomId::new(u128::MAX)))
+                // `links` is sorted by user first, so this range has all rooms of `peer`.
+                let first = (peer, RoomId::new(0));
+                let last = (peer, RoomId::new(u128::MAX));
+                self.links.range(first..=last)
             }
-            ConversationId::Room(_) => None,
+            // The default range is empty.
+            ConversationId::Room(_) => btree_set::Range::default(),
         };
-        range.into_iter().flat_map(|range| self.links.range(range)).map(|(_, room)| *room)
+        links_of_conv.map(|(_peer, history_room)| *history_room)
     }
 
     /// Whether a conversation has a history room.
@@ -84,6 +95,8 @@ impl ImportedDirects {
 
     /// Whether a history room is known to have messages that were sent after the import.
     pub(crate) fn has_new_messages(&self, room: RoomId) -> bool {
+        // A message that was sent after the import has an ordinary account as its author. In a
+        // history room, that breaks the default rule, so `observe` records it in `exceptions`.
         self.exceptions
             .iter()
             .any(|(message, stored_in)| *stored_in == room && !message.author.is_imported())
@@ -103,14 +116,18 @@ impl ImportedDirects {
     /// Records an exception for each of these messages that is in a history room, if
     /// [`Self::room_of`] would not find that room.
     pub(crate) fn observe(&mut self, lines: &[Line]) {
-        for message in lines.iter().filter_map(Line::identity) {
-            if let Some((conv, _)) = self.shown_in(ConversationId::Room(message.room))
-                && self.room_of(conv, message.into()) != Some(message.room)
+        // `Line::identity` gives a message's full ID, which includes its room, and `None` for other
+        // entries. It has nothing to do with imported identities.
+        for message_id in lines.iter().filter_map(Line::identity) {
+            let message: MessageRef = message_id.into();
+            let stored_in = message_id.room;
+            if let Some((direct, _nick)) = self.shown_in(ConversationId::Room(stored_in))
+                && self.room_of(direct, message) != Some(stored_in)
             {
                 if self.exceptions.len() >= EXCEPTIONS_MAX {
                     self.exceptions.pop_first();
                 }
-                self.exceptions.insert(message.into(), message.room);
+                self.exceptions.insert(message, stored_in);
             }
         }
     }

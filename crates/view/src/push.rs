@@ -25,11 +25,14 @@ use crate::requests::RequestPurpose;
 use crate::session::{NO_CONVERSATION, Session};
 use crate::translation::translate;
 
-/// The circumstances under which [`Push::sync`] has run. When they change, it runs again.
+/// Stands for the current server and login. If either changes, [`Push::sync`] sends its request
+/// again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct SyncPoint {
-    /// The latest request to follow the account's conversations. Each new server gets one.
-    follow_request: Ticket,
+struct ServerAndLogin {
+    /// A value that changes whenever the client attaches to a server. It is the ticket of the
+    /// latest `FollowAccount` request, which each new server gets, so it also changes if that
+    /// request is repeated.
+    server_marker: Ticket,
     /// How often the account's login was renewed, as by a new password.
     renewals: u64,
 }
@@ -42,22 +45,24 @@ pub(crate) struct Push {
     /// The servers' push key in hex, which the browser needs to create a subscription.
     key: Option<String>,
     subscription: Option<Subscription>,
-    /// The status of the subscription, or why the request for the key has failed.
+    /// The status of the subscription. Without a subscription, it is `Idle` unless the request for
+    /// the key has failed. The front end shows one status for both steps.
     status: RequestStatus,
-    /// The latest request for the key or the subscription. Responses to earlier ones are outdated.
-    /// The default ticket matches no request.
+    /// The latest request that [`Self::sync`] has sent: for the subscription if there is one, and
+    /// otherwise for the key. One ticket is enough, because a subscription makes the key
+    /// unnecessary. Responses to earlier requests are ignored. The default ticket matches none.
     sync_ticket: Ticket,
     /// The status of the latest test notification, whose request is `test_ticket`.
     test_status: RequestStatus,
     test_ticket: Ticket,
-    /// The circumstances under which [`Self::sync`] last took effect, or `None` if there is
-    /// something new to send.
-    last_sync: Option<SyncPoint>,
+    /// The server and login for which [`Self::sync`] has nothing more to send. `None` makes the
+    /// next call check again.
+    synced_for: Option<ServerAndLogin>,
 }
 
 impl Push {
     /// Handles a change of account. The subscription is forgotten and not sent for the new account,
-    /// because the previous one is still notified through it.
+    /// because the previous account is still notified through it.
     pub(crate) fn reset(&mut self) {
         *self = Self { wants_key: self.wants_key, key: self.key.take(), ..Self::default() };
     }
@@ -71,10 +76,11 @@ impl Push {
         }
     }
 
-    /// Has the next [`Self::sync`] request the push key, unless it is known.
+    /// Has the next [`Self::sync`] request the push key, unless the key is known or a subscription
+    /// is set. If a subscription is set, `sync` sends that again instead.
     pub(crate) const fn load_key(&mut self) {
         self.wants_key = true;
-        self.last_sync = None;
+        self.synced_for = None;
     }
 
     /// Has the next [`Self::sync`] send this subscription, if it is new. `endpoint` is its URL at
@@ -87,7 +93,7 @@ impl Push {
         if self.subscription != subscription {
             self.subscription = subscription;
             self.status = RequestStatus::Pending;
-            self.last_sync = None;
+            self.synced_for = None;
         }
     }
 
@@ -115,18 +121,18 @@ impl Push {
         }
     }
 
-    /// Sends the subscription, or else asks for the key if that is wanted. [`SyncPoint`] describes
-    /// the first two arguments.
+    /// Sends the subscription, or else asks for the key if that is wanted. [`ServerAndLogin`]
+    /// describes `server_marker` and `renewals`.
     ///
     /// The subscription is sent again after a new password, which ends all subscriptions. It is
-    /// also sent to each new server, since the previous one may have been the only one to store it.
-    pub(crate) fn sync(&mut self, follow_request: Ticket, renewals: u64, session: &mut Session) {
-        let current = Some(SyncPoint { follow_request, renewals });
-        if self.last_sync == current || session.client().server().is_none() {
+    /// also sent to each new server, since the previous server may not have replicated it.
+    pub(crate) fn sync(&mut self, server_marker: Ticket, renewals: u64, session: &mut Session) {
+        let current = Some(ServerAndLogin { server_marker, renewals });
+        if self.synced_for == current || session.client().server().is_none() {
             return;
         }
 
-        self.last_sync = current;
+        self.synced_for = current;
         if let Some(subscription) = self.subscription.clone() {
             let request = SubscribePush::new(subscription);
             session.request_feature(NO_CONVERSATION, RequestPurpose::Push, &request);
@@ -156,7 +162,7 @@ impl Push {
             // Only the key was requested.
             None => self.status = RequestStatus::Idle,
             // The next `sync` sends the request again.
-            Some(Failure::TimedOut) => self.last_sync = None,
+            Some(Failure::TimedOut) => self.synced_for = None,
             Some(failure) => self.status = RequestStatus::Failed(translate(&failure)),
         }
     }

@@ -31,31 +31,43 @@ impl Account {
         let external = std::mem::take(&mut self.administration.external);
         let stored = &mut self.state.identities;
 
-        // The ID of the identity that was merged last, if that is the last one of a full page.
-        let mut page_end = None;
+        let mut last_merged = None;
         for identity in chunk.identities {
             let id = identity.id;
             let is_external = external.contains_key(&id);
             let summary = summarize(identity, is_external);
 
-            let index = stored.partition_point(|other| other.id < id);
-            let has_space = stored.len() < IDENTITIES_MAX;
-            match stored.get_mut(index) {
-                Some(existing) if existing.id == id => *existing = summary,
-                _ if has_space => stored.insert(index, summary),
-                _ => return,
-            }
-
-            // Loading starts at the first identity, so a position in the stored list is also a
-            // position in the server's list.
-            let fills_page = (index + 1).is_multiple_of(LIST_ENTRIES_MAX);
-            page_end = fills_page.then_some(id);
+            // If the list has no space for this identity, loading ends here.
+            let Some(index) = merge(stored, summary) else { return };
+            last_merged = Some((index, id));
         }
+        let Some((last_index, last_id)) = last_merged else { return };
 
-        if let Some(last_id) = page_end {
+        // Loading starts at the first identity, so the stored entries up to the chunk's last one
+        // are those that the server has sent. If they make up whole pages, more may follow.
+        let received_count = last_index + 1;
+        if received_count.is_multiple_of(LIST_ENTRIES_MAX) {
             load(last_id, session);
         }
     }
+}
+
+/// Puts `summary` into a list that is sorted by ID, replacing any entry with the same ID. Returns
+/// its index, or `None` if the identity is new and the list is full.
+fn merge(stored: &mut Vec<IdentitySummary>, summary: IdentitySummary) -> Option<usize> {
+    let index = stored.partition_point(|other| other.id < summary.id);
+    if let Some(existing) = stored.get_mut(index)
+        && existing.id == summary.id
+    {
+        *existing = summary;
+        return Some(index);
+    }
+
+    if stored.len() >= IDENTITIES_MAX {
+        return None;
+    }
+    stored.insert(index, summary);
+    Some(index)
 }
 
 /// Converts an identity from the server's list to the form that a front end shows.

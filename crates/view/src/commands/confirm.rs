@@ -30,9 +30,11 @@ const UNCONFIRMED_MESSAGES_MAX: usize = 3;
 /// command, and not the state of any conversation.
 pub fn irreversible(command: &ParsedInput) -> Option<String> {
     let effect = match command {
+        // Deleting a room.
         ParsedInput::Delete(room) => {
             tr!("view-deletes-room", "This deletes {room} and all its messages", room)
         }
+        // Deleting a message.
         ParsedInput::Message(MessageCommand::Delete { .. }) => {
             tr!("view-deletes-message", "This deletes the message for everyone")
         }
@@ -54,6 +56,7 @@ pub fn irreversible(command: &ParsedInput) -> Option<String> {
         ParsedInput::Account(AccountCommand::ClusterRole(nick, Rank::Founder)) => {
             tr!("view-transfers-chat", "This transfers ownership of the cluster to {nick}", nick)
         }
+        // Deleting an account.
         ParsedInput::Account(AccountCommand::Delete(deletion)) => deletion.effect(),
         ParsedInput::Account(AccountCommand::FreeName(nick)) => {
             tr!("view-releases-name", "This lets anyone take the name {nick}", nick)
@@ -72,8 +75,9 @@ pub fn last_member_warning(room: &str) -> String {
     )
 }
 
-/// Records that the user is being asked about the current draft, and returns whether they had been
-/// asked about it before. `true` means that this submission is their confirmation.
+/// Marks the current draft as one that the user has been asked to confirm, and returns whether it
+/// was marked already. So the first call for a draft returns `false`, and the second `true`, which
+/// means that this submission is the confirmation.
 pub(crate) fn is_confirmed(
     active: ConversationId,
     composer: &Composer,
@@ -92,6 +96,8 @@ pub(crate) fn is_confirmed(
         _ => None,
     };
 
+    // The mark is stored in the conversation. Without one, `false` would repeat the question on
+    // every submission.
     let Some(conversation) = conversations.get_mut(&active) else { return true };
     let was_asked = conversation.is_confirming && conversation.confirming_deletion == to_delete;
 
@@ -111,34 +117,51 @@ pub(crate) fn warning(
     session: &Session,
 ) -> Option<String> {
     match parse(composer.draft(conversations)) {
+        // Input that sends a text: a plain message, one with a style such as `/me` (`Marked`), one
+        // to another room (`In`), a reply, or one to a user (`Person`).
         ParsedInput::Text(text)
         | ParsedInput::Marked(_, text)
         | ParsedInput::In(_, text)
         | ParsedInput::Message(MessageCommand::Reply { text, .. })
         | ParsedInput::Person(_, Some(text)) => long_text_warning(&text),
+        // Deleting a message. Unlike the warning of `irreversible`, this one says whose it is.
         ParsedInput::Message(MessageCommand::Delete { words }) => {
             let entry =
                 message_to_delete(active, &words, messages, preferences, conversations, session)?;
             let author = session.author_of(entry)?;
             Some(deletion_warning(&author, &words))
         }
-        // Deleting an unused room loses nothing.
-        ParsedInput::Delete(name)
-            if conversations.get(&conversations.room_named(&name)).is_some_and(is_unused) =>
-        {
-            None
-        }
-        // The only setting with a warning is `/room public`, which changes nothing in this case.
-        ParsedInput::Moderation(ModerationCommand::Room(_)) if conversations.is_public(active) => {
-            None
-        }
         ParsedInput::Leave(name) => {
             let conv = name.map_or(active, |name| conversations.named(&name));
             leave_warning(conv, active, conversations)
         }
-        // Moderation commands fail in a direct conversation, so there is nothing to confirm.
-        ParsedInput::Moderation(_) if matches!(active, ConversationId::Person(_)) => None,
+        command if is_harmless(&command, active, conversations) => None,
         command => irreversible(&command),
+    }
+}
+
+/// Whether the state of the conversations makes the warning of [`irreversible`] unnecessary for
+/// `command`.
+fn is_harmless(
+    command: &ParsedInput,
+    active: ConversationId,
+    conversations: &Conversations,
+) -> bool {
+    match command {
+        // Deleting an unused room loses nothing.
+        ParsedInput::Delete(room_name) => {
+            conversations.get(&conversations.room_named(room_name)).is_some_and(is_unused)
+        }
+        ParsedInput::Moderation(moderation) => {
+            // The only room setting with a warning is `/room public`, which changes nothing in a
+            // public room.
+            let is_setting_of_public_room =
+                matches!(moderation, ModerationCommand::Room(_)) && conversations.is_public(active);
+            // Moderation commands fail in a direct conversation.
+            let is_direct = matches!(active, ConversationId::Person(_));
+            is_setting_of_public_room || is_direct
+        }
+        _ => false,
     }
 }
 
@@ -217,7 +240,10 @@ fn leave_warning(
 fn is_unused(room: &Conversation) -> bool {
     let is_message =
         |kind| matches!(kind, EntryKind::Message | EntryKind::Emote | EntryKind::Notice);
-    let newest_messages = room.timeline.window(PAGE as usize, None, |entry| is_message(entry.kind));
+    let max_count = PAGE as usize;
+    // Without an entry to end at, the window ends at the newest entry.
+    let end_at = None;
+    let newest_messages = room.timeline.window(max_count, end_at, |entry| is_message(entry.kind));
 
     // The loaded entries prove that there are no messages only if no older ones remain to load.
     let has_no_messages =
