@@ -71,14 +71,8 @@ pub fn up(
     serves_irc: bool,
 ) -> Result<(), UpError> {
     let folder = location::folder(dir)?;
-    let mut cluster = create_or_open(&folder, count, port, guests, serves_irc)?;
-    if cluster.layout.is_adopted() {
-        // Update the list of servers from the roster.
-        cluster = members::open(Some(&folder))?;
-
-        // Leave out the servers that joined from other folders, because they are started there.
-        cluster = cluster.with_only(|server| cluster.layout.server(&server.name).dir.exists());
-    }
+    let opened = create_or_open(&folder, count, port, guests, serves_irc)?;
+    let cluster = if opened.layout.is_adopted() { current_servers_in(&folder)? } else { opened };
 
     if let Some(remote) = cluster.servers.iter().find(|server| !location::is_local(&server.addr)) {
         return Err(UpError::NotLocal { name: remote.name.clone(), addr: remote.addr.clone() });
@@ -101,6 +95,14 @@ pub fn up(
         steps.extend(output::failover_suggestion(&cluster));
     }
     Ok(print_out(format!("{table}\n{}\n\n{}", cluster.url(), steps.trim_end()))?)
+}
+
+/// Opens the adopted cluster in `folder`, with the servers that its roster lists now. Servers that
+/// joined from other folders are left out, because they are started there.
+fn current_servers_in(folder: &Path) -> Result<Cluster, UpError> {
+    // Unlike `init::open`, this first updates `client.toml` from the roster.
+    let cluster = members::open(Some(folder))?;
+    Ok(cluster.with_only(|server| cluster.layout.server(&server.name).dir.exists()))
 }
 
 /// Starts only the named servers of an existing cluster, and returns when they respond. It does not
@@ -138,7 +140,8 @@ fn join_empty_servers(wanted: &Cluster) -> Result<(), UpError> {
     start_and_wait(&with_data, "they respond", status::all_respond)?;
 
     for server in &empty_servers {
-        // `wanted` may lack some servers, but joining needs all of them.
+        // `wanted` may lack some servers, but joining needs all of them. `init::open` reads the
+        // whole list from `client.toml`.
         let mut whole_cluster = init::open(wanted.layout.dir())?;
         members::join_empty(&mut whole_cluster, server)?;
     }
@@ -173,24 +176,27 @@ fn create_or_open(
     guests: Option<GuestPolicy>,
     serves_irc: bool,
 ) -> Result<Cluster, UpError> {
-    let was_new = is_new(dir)?;
-    let mut spec = ClusterSpec { count, base_port: port, named: Vec::new() };
-    // How far each server's IRC port is above its main port.
-    let mut irc_offset = None;
-    if was_new {
+    let is_new_before_lock = is_new(dir)?;
+    let (spec, irc_offset) = if is_new_before_lock {
         let server_count = count.unwrap_or(SERVERS);
         let first_port = port.unwrap_or(PORT);
-        if serves_irc {
-            irc_offset = Some(server_count.div_ceil(IRC_PORT_STEP).saturating_mul(IRC_PORT_STEP));
-        }
+        let irc_offset = serves_irc.then_some(irc_port_offset(server_count));
 
-        // The range reaches to the last IRC port, if there are any.
+        // Check one range, from the first main port to the last port in use. For three servers with
+        // IRC, that is the 13 ports from 7400 to 7412.
         let port_count = server_count.saturating_add(irc_offset.unwrap_or(0));
         location::check_ports(first_port, port_count)?;
 
-        spec.count = Some(server_count);
-        spec.base_port = Some(first_port);
-    }
+        let spec = ClusterSpec {
+            count: Some(server_count),
+            base_port: Some(first_port),
+            named: Vec::new(),
+        };
+        (spec, irc_offset)
+    } else {
+        // An option that the user omitted stays `None`, which matches any existing cluster.
+        (ClusterSpec { count, base_port: port, named: Vec::new() }, None)
+    };
 
     let cluster = as_owner_of(dir, || -> Result<Cluster, UpError> {
         // Everyone may read the folder, because clients need `client.toml`. The secrets inside
@@ -203,19 +209,25 @@ fn create_or_open(
 
         // Check again under the lock, because a concurrent `up` may have created the cluster
         // meanwhile.
-        let is_still_new = is_new(&dir)?;
+        let is_new_under_lock = is_new(&dir)?;
         let cluster =
             init::init_with(&dir, &spec, Setup { guests, starts_here: true, irc_offset })?;
-        if is_still_new {
+        if is_new_under_lock {
             members::adopt_new(&cluster)?;
         }
         Ok(cluster)
     })?;
 
-    if was_new {
+    if is_new_before_lock {
         print_err(format!("created a cluster in {}", cluster.layout.dir().display()));
     }
     Ok(cluster)
+}
+
+/// How far each server's IRC port is above its main port. This is `server_count` rounded up to a
+/// multiple of [`IRC_PORT_STEP`], so that the IRC ports begin after the last main port.
+fn irc_port_offset(server_count: u16) -> u16 {
+    server_count.div_ceil(IRC_PORT_STEP).saturating_mul(IRC_PORT_STEP)
 }
 
 /// Starts the servers that are not running. Waits until their statuses satisfy `is_goal_reached`,
@@ -263,7 +275,8 @@ fn start_and_wait(
 /// # Errors
 /// See [`UpError`].
 pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
-    // Where a server may be that was not set up by `up`.
+    // If there is no cluster to stop, these folders are searched for a server that another command
+    // has set up, so that the message can say how to stop it.
     let server_folders = match dir {
         Some(dir) => vec![dir.to_owned()],
         None => crate::cluster::home::usual_folders(),

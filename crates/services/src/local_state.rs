@@ -8,8 +8,14 @@
 //!
 //! The client, `chatty`, also reads the placement and the problem.
 //!
-//! A *disk* is the ID of a server's data folder, by which the roster identifies a member. A *view*
-//! is a roster together with its members' current addresses and sites.
+//! Three terms recur:
+//!
+//! - A *disk* is a [`ServerId`]: the ID of a server's data folder, by which the roster identifies a
+//!   member. A server that is restored from a backup gets a new disk.
+//! - A *view* is a [`ClusterView`]: a roster together with its members' current addresses and
+//!   sites. It has nothing to do with the `view` crate of the clients.
+//! - A *site* is a location with some of the cluster's servers. At a *site without a vote*, none of
+//!   them is a voter.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -100,24 +106,32 @@ impl Placement {
 
 /// What this server remembers of the clusters that it was in before a restore, a recovery or a
 /// join. Their servers may still be running, in which case the chat has split.
+///
+/// The first three fields list other servers, which were left behind. The last three describe this
+/// server's own past, if it was restored from a backup. They let it take the place of the server
+/// that was backed up.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct FormerServers {
     /// The addresses of former servers, unless a member has had the address since. This server
     /// keeps contacting them, to find out whether the old cluster still runs.
     pub addresses: BTreeSet<String>,
     /// The servers at sites without a vote that a restore left out, and that have not joined since.
-    /// The key is the server's name, and the value is its site's name and its address.
+    /// They run on by themselves until the operator has them join.
+    ///
+    /// Each entry is `server name: (site name, address)`. A site's name has the type [`ServerName`]
+    /// too.
     pub at_sites: BTreeMap<ServerName, (ServerName, String)>,
-    /// The servers that have not joined since the keys were replaced, with their addresses.
+    /// The servers that have not joined since `recover --new-keys` replaced the cluster's keys,
+    /// with their addresses.
     #[serde(default)]
     pub with_old_keys: BTreeMap<ServerName, String>,
-    /// The disk whose backup this server was restored from.
+    /// The disk whose backup this server was restored from. This is not the server's current disk.
     pub own_disk: Option<ServerId>,
     /// The site of `own_disk`, unless that was the main site.
     pub own_site: Option<Site>,
-    /// The secret from which this server's new disk ID was derived, if it was restored at a site
-    /// without a vote. It presents the secret when it asks the cluster to let it replace
-    /// `own_disk`.
+    /// The secret that proves that this server's new disk ID is its own, because the ID was derived
+    /// from it. The server presents the secret when it asks the old cluster to let it replace
+    /// `own_disk`. It is `None` unless the server was restored at a site without a vote.
     pub proof: Option<Secret>,
 }
 
@@ -151,13 +165,12 @@ impl FormerServers {
             self.addresses.remove(member_address);
             self.with_old_keys.retain(|_, address| address != member_address);
 
-            // A name alone proves nothing, because a new server may have taken it. The member must
-            // also be at the former server's site.
+            // A name alone proves nothing, because a new server may have taken it. So a former
+            // server has joined only if the member is at its site, and has its name or its address.
             self.at_sites.retain(|name, (site, address)| {
-                let is_same_site = view.site_name(member.disk).as_ref() == Some(&*site);
-                let has_joined =
-                    is_same_site && (*name == member.name || address == member_address);
-                !has_joined
+                let is_other_site = view.site_name(member.disk).as_ref() != Some(&*site);
+                let is_other_server = *name != member.name && address != member_address;
+                is_other_site || is_other_server
             });
         }
     }

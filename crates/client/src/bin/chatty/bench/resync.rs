@@ -1,4 +1,5 @@
-//! `bench --crowd`: measures a failover of clients that have as much state as a real user.
+//! The resync benchmark, which `bench --crowd` runs. It measures a failover of clients that have as
+//! much state as a real user. The flag is named after the crowd of members in each room.
 //!
 //! Each client is a member of ten rooms, and subscribes to its room list and to each room's member
 //! list. A client is *synced* once its current server has listed all its rooms, and has reported
@@ -37,6 +38,8 @@ const ROOM_MEMBERS: usize = 50;
 const SETUP_TIMEOUT: Duration = Duration::from_secs(180);
 /// The timeout for all clients to resync after the failover.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
+/// The `type` field of this benchmark's JSON report.
+const REPORT_TYPE: &str = "home";
 
 /// Syncs all clients at `server`, waits for its exit and their recovery, and prints the report.
 pub async fn run(
@@ -72,15 +75,24 @@ pub async fn run(
         RECOVERY_TIMEOUT,
     )
     .await?;
-    let report = FailoverReport::new("home", &recoveries);
+    let report = FailoverReport::new(REPORT_TYPE, &recoveries);
     out.print(&report, |_| report.summary("have their rooms and all people in them"))
 }
 
 /// The numbers of a client's rooms, chosen so that every room has exactly `ROOM_MEMBERS` members.
 ///
-/// The clients are split into `groups` groups of `ROOM_MEMBERS`, in which each has a seat. The
-/// rooms are split into `ROOMS_PER_CLIENT` layers of `groups` rooms, and a client joins one room in
-/// each layer. In layer 0, each group has a room to itself. The other layers mix the groups.
+/// The clients are split into `groups` *groups* of `ROOM_MEMBERS`. A client's *seat* is its
+/// position in its group. The rooms are split into `ROOMS_PER_CLIENT` *layers* of `groups` rooms,
+/// and a client joins one room in each layer. In layer 0, each group has a room to itself. With
+/// each further layer, a client moves on by `seat` rooms and wraps around, which mixes the groups.
+///
+/// For example, 150 clients form three groups. Client 52 has seat 2 in group 1:
+///
+/// ```text
+/// layer 0: rooms  0  [1]  2
+/// layer 1: rooms [3]  4   5
+/// layer 2: rooms  6   7  [8]    and so on
+/// ```
 fn rooms_of(client: usize, groups: usize) -> [usize; ROOMS_PER_CLIENT] {
     let group = client / ROOM_MEMBERS;
     let seat = client % ROOM_MEMBERS;
@@ -103,6 +115,7 @@ enum Received {
 }
 
 impl Machine for UpdateClient {
+    /// What [`Driver::next`] returns to this benchmark.
     type Told = Received;
 
     fn handle(&mut self, now: Time, input: Input) {
@@ -118,12 +131,15 @@ impl Machine for UpdateClient {
     }
 
     fn poll(&mut self) -> Option<Step<Received>> {
-        // `Step::Tell` goes to this benchmark, and `Step::Do` is an action for the driver.
-        Some(match self.0.poll_output()? {
-            Output::Emit(event) => Step::Tell(Received::Event(event)),
-            Output::Tell(update) => Step::Tell(Received::Update(update)),
-            output => Step::Do(output),
-        })
+        let received = match self.0.poll_output()? {
+            Output::Emit(event) => Received::Event(event),
+            Output::Tell(update) => Received::Update(update),
+            // Any other output is an action that the driver performs itself.
+            action => return Some(Step::Do(action)),
+        };
+
+        // `Step::Tell`, which is distinct from `Output::Tell`, makes `Driver::next` return a value.
+        Some(Step::Tell(received))
     }
 }
 
@@ -176,16 +192,17 @@ async fn run_client(run_id: u64, groups: usize, setup: ClientSetup, arrival_send
         client.command(Command::Send { ticket, to, text, level: Level::Stored });
     }
 
+    // This semaphore permit limits how many clients set up at once. Dropping it lets another start.
     let mut attach_permit = Some(attach_permit);
     let mut was_synced = false;
     loop {
         let received = client.driver.next().await;
         let result = client.handle_received(received);
 
-        // Let another client start once the rooms are open. This client cannot become synced before
-        // the other members of its rooms have started.
+        // Release the permit as soon as the rooms are open. Waiting until this client is synced
+        // could deadlock, because that needs the other members of its rooms to have started.
         if attach_permit.is_some() && client.rooms.values().all(|room| room.is_open) {
-            attach_permit = None;
+            drop(attach_permit.take());
         }
 
         let is_synced = client.is_synced();
@@ -289,8 +306,9 @@ impl ResyncClient {
         } else if let Some(member_list) = MembersUpdate::read(update)
             && let Some(room) = self.rooms.get_mut(&member_list.room)
         {
-            let online = usize::try_from(member_list.here);
-            room.is_everyone_online = online == Ok(ROOM_MEMBERS);
+            // `here` is the number of members who are online and not away.
+            let online_count = usize::try_from(member_list.here);
+            room.is_everyone_online = online_count == Ok(ROOM_MEMBERS);
         }
     }
 }

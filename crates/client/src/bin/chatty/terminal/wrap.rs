@@ -99,8 +99,13 @@ pub fn truncate(text: &str, max_width: u16) -> String {
         let (cluster, width) = if cluster == BREAK { (" ", 1) } else { (cluster, width) };
         used_width = used_width.saturating_add(width);
         if used_width > max_width {
+            // Make room for the ellipsis.
             shown.truncate(len_before_ellipsis);
-            shown.truncate(shown.trim_end().len());
+
+            // Leave no gap before the ellipsis: "on…" rather than "on …".
+            let len_without_trailing_spaces = shown.trim_end().len();
+            shown.truncate(len_without_trailing_spaces);
+
             if max_width > 0 {
                 shown.push('…');
             }
@@ -132,7 +137,7 @@ pub fn wrap<'a>(spans: &[StyledSpan<'a>], max_width: u16) -> Vec<Row<'a>> {
         finished_rows: Vec::new(),
         row: Vec::new(),
         used_width: 0,
-        word_start: 0,
+        break_point: None,
     };
 
     for (span_index, span) in spans.iter().enumerate() {
@@ -147,7 +152,7 @@ pub fn wrap<'a>(spans: &[StyledSpan<'a>], max_width: u16) -> Vec<Row<'a>> {
                 continue;
             }
             if !is_link && wrapper.may_break_before(text, width) {
-                wrapper.start_word();
+                wrapper.allow_break_here();
             }
             wrapper.add(RowCluster { text, width, span_index });
         }
@@ -179,9 +184,9 @@ struct Wrapper<'s, 'a> {
     row: Vec<RowCluster<'s>>,
     /// The width of `row`.
     used_width: u16,
-    /// The index in `row` at which the current word starts. It is 0 during the row's first word,
-    /// which includes any indentation.
-    word_start: usize,
+    /// The last index in `row` before which the row may break, which is where the current word
+    /// starts. It is `None` during the row's first word, which includes any indentation.
+    break_point: Option<usize>,
 }
 
 impl<'s, 'a> Wrapper<'s, 'a> {
@@ -193,15 +198,14 @@ impl<'s, 'a> Wrapper<'s, 'a> {
         while self.used_width.saturating_add(cluster.width) > self.max_width && !self.row.is_empty()
         {
             if is_space {
-                // A space past the right edge is dropped.
-                self.start_word();
+                // A space past the right edge is not added to the row, but still ends the word.
+                self.allow_break_here();
                 return;
             }
-            if self.word_start > 0 {
-                self.break_row_at(self.word_start);
-            } else {
+            match self.break_point {
+                Some(index) => self.break_row_at(index),
                 // The word fills the whole row, so it has to be split.
-                self.finish_row();
+                None => self.finish_row(),
             }
         }
 
@@ -209,19 +213,20 @@ impl<'s, 'a> Wrapper<'s, 'a> {
         self.used_width = self.used_width.saturating_add(cluster.width);
         // A space ends a word, unless it is only indentation.
         if is_space && self.row.iter().any(|earlier| earlier.text != " ") {
-            self.start_word();
+            self.allow_break_here();
         }
     }
 
-    /// Makes the next cluster the start of a word, so that the row may break before it.
-    fn start_word(&mut self) {
-        self.word_start = self.row.len();
+    /// Lets the row break after its last cluster so far. An empty row gets no break point.
+    fn allow_break_here(&mut self) {
+        self.break_point = if self.row.is_empty() { None } else { Some(self.row.len()) };
     }
 
     /// Decides where the row may break before a URL of this width. If possible, the URL stays whole
     /// and together with the text that is attached before it, such as an opening bracket.
     fn prepare_for_link(&mut self, link_width: u16) {
-        let attached = self.row.iter().skip(self.word_start);
+        let word_start = self.break_point.unwrap_or(0);
+        let attached = self.row.iter().skip(word_start);
         let attached_width = attached.fold(0u16, |sum, cluster| sum.saturating_add(cluster.width));
 
         if link_width > self.max_width && !self.row.is_empty() {
@@ -229,7 +234,7 @@ impl<'s, 'a> Wrapper<'s, 'a> {
             self.finish_row();
         } else if attached_width.saturating_add(link_width) > self.max_width {
             // No row can hold both, so let the URL part from the attached text.
-            self.start_word();
+            self.allow_break_here();
         }
     }
 
@@ -237,9 +242,16 @@ impl<'s, 'a> Wrapper<'s, 'a> {
     /// allowed beside wide characters, because their scripts use no spaces between words.
     fn may_break_before(&self, next: &str, next_width: u16) -> bool {
         let Some(last) = self.row.last() else { return false };
+        if OPENING_PUNCTUATION.contains(last.text) {
+            return false;
+        }
+
+        // A wide character may begin a row, unless it is closing punctuation.
         let is_before_wide = next_width > 1 && !CLOSING_PUNCTUATION.contains(next);
+        // After a wide character, so may a letter or digit of any width. Narrow punctuation may
+        // not: "日本ok" can break before the "o", but "日本!" can't break before the "!".
         let is_word_after_wide = last.width > 1 && next.starts_with(char::is_alphanumeric);
-        (is_before_wide || is_word_after_wide) && !OPENING_PUNCTUATION.contains(last.text)
+        is_before_wide || is_word_after_wide
     }
 
     /// Ends the row with all its clusters, and starts an empty row.
@@ -256,7 +268,7 @@ impl<'s, 'a> Wrapper<'s, 'a> {
 
         self.used_width =
             self.row.iter().fold(0u16, |sum, cluster| sum.saturating_add(cluster.width));
-        self.word_start = 0;
+        self.break_point = None;
     }
 
     /// Joins a row's clusters into spans, without trailing spaces. Clusters that came from the same

@@ -85,8 +85,9 @@ impl FeatureHandler for ListIdentities {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        // If the server is over its limit for lists, `pay_list` refuses the request itself.
-        if !context.pay_list(LIST_ENTRIES_MAX) {
+        let is_within_rate_limit = context.pay_list(LIST_ENTRIES_MAX);
+        if !is_within_rate_limit {
+            // `pay_list` has already sent the refusal, so there is no error left to return.
             return Ok(());
         }
 
@@ -141,8 +142,9 @@ impl FeatureHandler for AssignIdentity {
             return Ok(());
         }
 
-        // Without an account, the request takes the identity from its holder.
+        // Check the account that is to hold the identity, if the request names one.
         if let Some(account) = self.account {
+            // An ID without a nickname belongs to no known user.
             if state.nick(account).is_none() {
                 return Err((
                     ErrorReason::NoSuchPerson,
@@ -150,17 +152,23 @@ impl FeatureHandler for AssignIdentity {
                 ));
             }
 
-            // This refuses a visitor, who has a nickname but no account.
+            // A visitor has a nickname but no account. They are refused, because an assignment must
+            // outlast their connection.
             state.require_account(account)?;
+
+            // A new holder must be a person who can log in, rather than an app or a webhook, and
+            // must be below the limit. The current holder gains nothing, and so skips these checks.
             if !is_unchanged {
                 context.require_able(account, Ability::LogIn)?;
                 check_held_limit(state, account)?;
             }
         }
 
+        // Writing `None` takes the identity from its holder.
         context.change(registers::assignment(self.identity), &self.account)?;
 
-        // Once the linked servers have the change, the request runs again as a retry, and responds.
+        // Don't respond yet. Once the linked servers have the change, the request is dispatched
+        // again. It then counts as a retry, so the default `execute_retry` responds with `Done`.
         context.rerun_when_settled();
         Ok(())
     }
@@ -186,13 +194,18 @@ pub(crate) fn check_held_limit(state: &ReplicatedState, account: AccountId) -> R
 pub(crate) fn assigned(context: &mut CommitContext<'_>) {
     let identity = context.subject();
     for room in context.state().identity_rooms(identity).collect::<Vec<_>>() {
+        // Refresh the room in its members' conversation lists, and for its subscribers.
         context.members_changed(room);
+
         let assigned_by = context.change.nick.clone();
         context.evict_unauthorized(room, assigned_by, fixed_texts::CLOSED_IDENTITY_LOST);
     }
 
     if let Some(holder) = context.state().identity_holder(identity) {
+        // Refresh all rooms in the new holder's conversation list, including those just gained.
         context.changed_everywhere(holder);
+
+        // The holder's profile inherits from the identity, so refresh it for those who watch it.
         context.people_watchers().profile_changed(holder);
     }
 
@@ -205,9 +218,11 @@ pub(crate) fn assigned(context: &mut CommitContext<'_>) {
 
 /// Runs when an import has added identities to a room. It shows the room to their holders.
 pub(crate) fn members_imported(context: &mut CommitContext<'_>) {
+    // Refresh the room for its subscribers, and in the conversation lists that already have it.
     let room = context.event.room;
     context.members_changed(room);
 
+    // Add the room to the conversation list of each member who doesn't have it yet.
     let members: Vec<_> = context.state().members(room).collect();
     for member in members {
         context.changed_for(member);
