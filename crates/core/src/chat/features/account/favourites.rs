@@ -1,7 +1,11 @@
 //! Stores a user's favourite conversations, which their devices share.
 //!
-//! A user has one register for each room that they have ever marked, which says whether it is a
-//! favourite now. They also inherit the favourites of the imported identities that they hold.
+//! A user has one register for each room that they have ever marked, which says whether that room
+//! is a favourite now. All these registers are stored under the user's private ID,
+//! `RoomId::own(user)`. Everywhere else in this file, "room" means the marked room.
+//!
+//! A user also *inherits* the favourites of the imported identities that they hold. These are not
+//! copied. To remove one, the user writes a register of their own, which takes precedence.
 
 use std::collections::BTreeSet;
 
@@ -37,19 +41,17 @@ impl FeatureHandler for SetFavourite {
             "you have {max} favourites, which is the limit; remove one first",
             max = FAVOURITES_MAX
         );
-        // `require_capacity` below is not enough: it doesn't count inherited favourites, and it
-        // always accepts a room that has been marked before.
+        // The first limit is on the favourites that the user sees, including the inherited ones.
         if is_favourite && is_change && current.len() >= FAVOURITES_MAX {
             return Err((ErrorReason::Full, limit_error));
         }
 
         // A server that is behind can't tell whether the write is redundant.
         if is_change || !context.is_caught_up() {
-            context.require_capacity(
-                registers::favourite(account, room),
-                FAVOURITES_MAX,
-                limit_error,
-            )?;
+            // The second limit is on the user's own registers, and applies only to a room that
+            // they have never marked. It also bounds the registers that removals leave behind.
+            let register = registers::favourite(account, room);
+            context.require_capacity(register, FAVOURITES_MAX, limit_error)?;
             context.change(registers::favourite(account, room), &is_favourite)?;
         }
         context.done();
@@ -60,9 +62,9 @@ impl FeatureHandler for SetFavourite {
 /// A user's favourites, or `None` if neither they nor their imported identities ever chose any.
 pub(crate) fn favourites_of(state: &ReplicatedState, account: AccountId) -> Option<Favourites> {
     let users = std::iter::once(account).chain(state.identities_of(account));
-    // The registers are stored in the user's own room, and the subject of each is the marked room.
-    let rooms_of = |user| state.subjects(FAVOURITE, RoomId::own(user)).map(RoomId::new);
-    let ever_chosen: BTreeSet<RoomId> = users.flat_map(rooms_of).collect();
+    // A register's subject is the ID of the marked room.
+    let marked_by = |user| state.subjects(FAVOURITE, RoomId::own(user)).map(RoomId::new);
+    let ever_chosen: BTreeSet<RoomId> = users.flat_map(marked_by).collect();
     if ever_chosen.is_empty() {
         return None;
     }
@@ -74,5 +76,7 @@ pub(crate) fn favourites_of(state: &ReplicatedState, account: AccountId) -> Opti
 /// Whether a room is one of a user's favourites. The choice of one of their imported identities
 /// counts until the user makes their own for that room.
 pub(crate) fn is_favourite(state: &ReplicatedState, account: AccountId, room: RoomId) -> bool {
+    // Favourites are inherited like the parts of a profile. `profile_value` reads the user's own
+    // register, or else that of the first identity that has one. Without any, it returns `false`.
     state.profile_value(account, |user| registers::favourite(user, room))
 }

@@ -70,13 +70,18 @@ pub(crate) enum ReadPurpose {
     Activity(Box<PendingActivity>),
     /// A search.
     Search(Box<PendingSearch>),
-    /// To check whether a message is a duplicate.
+    /// To check whether a message that the client sends is a retry of a stored one. The disk is
+    /// read only if the message's ID is too old for the cache of recent IDs.
     Message(session::Send, Extras),
-    /// To check whether a requested change was already applied.
+    /// To check whether a request for a change, such as an edit, is a retry of one that was
+    /// already applied.
     Change(Box<Request>),
-    /// To check that the message a feature request refers to exists.
+    /// A lookup that a feature's handler needs, after which the request is executed again. The
+    /// result is one message, found by its identity or as the first hit of a search, or else a
+    /// user's *plans*: their reminders and scheduled messages.
     Line(Box<Request>),
-    /// Like [`Self::Line`], for several messages.
+    /// A lookup of several messages by their identities. The feature request is then executed
+    /// again, with all the messages that were found.
     Lines(Box<Request>),
     /// Not a disk read: password work for a feature request. The `Mid` identifies the change that
     /// had set the account's password when the work began, if any.
@@ -115,8 +120,8 @@ impl ReadPurpose {
 pub(crate) struct PendingOpen {
     pub(crate) open: Open,
     pub(crate) room: RoomId,
-    /// The end of the cache of recent entries when the read began. Entries delivered from this
-    /// position on are merged into the history.
+    /// The position in the cache of recent entries from which new entries are merged into the
+    /// history. They arrive during the read, so the rows may lack them.
     pub(crate) position: u64,
 }
 
@@ -134,8 +139,17 @@ pub(crate) struct PendingReads {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct PendingRead {
     session: SessionId,
-    /// The end of the cache of recent entries when the read began.
+    /// The end of the cache of recent entries when the read began. The edits and deletions from
+    /// this position on are applied to the rows, whatever the read's purpose.
     start_position: u64,
+}
+
+/// The fields of [`ReadPurpose::Page`].
+#[derive(Clone, Copy)]
+struct PendingPage {
+    request: RequestId,
+    room: RoomId,
+    complete: bool,
 }
 
 impl PendingReads {
@@ -248,7 +262,8 @@ impl Chat {
                 Rows::Page(entries_in(*room, entries), has_more)
             }
             // Outdated entries can't be delivered, so they are handled as if the client had missed
-            // too much. The key says where the gap begins.
+            // too much. The key says where the gap begins. Here, `Rows::Waiting` holds unread
+            // direct messages. `ReadPurpose::Latest` reuses that query.
             (ReadPurpose::Missed, Rows::Since(entries) | Rows::Waiting(entries, _))
                 if !is_current =>
             {
@@ -258,6 +273,8 @@ impl Chat {
         };
 
         self.continue_with_rows(node, now, id, purpose, rows, is_current);
+
+        // Execute the requests that the session has queued behind the read.
         self.pump(node, now, id);
     }
 
@@ -273,43 +290,20 @@ impl Chat {
         rows: Rows,
         is_current: bool,
     ) {
+        // The order of the arms matters, here and in the `continue_*` functions below. An arm with
+        // a guard on `is_current` precedes the arm for the opposite case. The last arm takes the
+        // failed reads, and the rows that don't fit their purpose.
         match (purpose, rows) {
             (ReadPurpose::Missed, rows) => self.on_missed_read(node, now, id, rows),
             (ReadPurpose::Open(pending), Rows::Page(entries, has_more)) => {
                 self.finish_open(node, now, id, pending, entries, has_more);
             }
-
-            (ReadPurpose::Page { request, .. }, Rows::Page(..))
-            | (ReadPurpose::Latest(request), Rows::Waiting(..))
-                if !is_current =>
-            {
-                self.refuse_outdated_read(node, id, request);
+            (ReadPurpose::Page { request, room, complete }, rows) => {
+                let pending = PendingPage { request, room, complete };
+                self.continue_page(node, now, id, pending, rows, is_current);
             }
-            (ReadPurpose::Page { request, room, complete }, Rows::Page(mut entries, has_more)) => {
-                // The history counts as complete only if this server was up to date both before and
-                // after the read.
-                let complete = complete && self.is_complete(node, now);
-                // The user may have been removed during the read, and the page may hold entries
-                // that were withheld until then. So check their access again: first for any entries
-                // of other rooms, and then for the requested room.
-                entries.retain(|entry| {
-                    entry.event.room == room
-                        || self.authorize_read(node, now, id, entry.event.room).is_ok()
-                });
-                match self.authorize_read(node, now, id, room) {
-                    Ok(()) => self.page(node, id, request, complete, entries, has_more),
-                    Err((code, reason)) => self.refuse(node, id, refusal(request, code, reason)),
-                }
-            }
-            // `Rows::Waiting` has the newest entries of several rooms, and lists the rooms that
-            // have more.
-            (ReadPurpose::Latest(request), Rows::Waiting(mut entries, truncated_rooms)) => {
-                // The user may have been removed from a room during the read.
-                let rooms = self.shown_rooms(id);
-                entries.retain(|entry| rooms.contains(&entry.event.room));
-                let complete = self.is_complete(node, now);
-                let has_more = !truncated_rooms.is_empty();
-                self.page(node, id, request, complete, entries, has_more);
+            (ReadPurpose::Latest(request), rows) => {
+                self.continue_latest(node, now, id, request, rows, is_current);
             }
             (ReadPurpose::Compare(comparison), Rows::Page(entries, has_more)) => {
                 let page = is_current.then_some((entries, has_more));
@@ -320,8 +314,7 @@ impl Chat {
                 search.finish(self, node, now, id, found);
             }
             (ReadPurpose::Search(search), Rows::Searched(_) | Rows::Busy) => {
-                let reason = text!("search-busy", "the server is too busy to search; try again");
-                self.refuse(node, id, busy(search.request, reason, BUSY_MS));
+                self.refuse_busy_search(node, id, search.request);
             }
 
             (ReadPurpose::Activity(pending), Rows::Activity(found)) if is_current => {
@@ -344,19 +337,11 @@ impl Chat {
                 self.change_looked_up(node, now, id, *request, key);
             }
 
-            (
-                ReadPurpose::Line(request),
-                Rows::Page(entries, _) | Rows::Searched(Found { lines: entries, .. }),
-            ) => self.rerun_with_lookup(node, now, id, *request, lookup_of_first(entries)),
+            (ReadPurpose::Line(request), rows) => {
+                self.continue_lookup(node, now, id, *request, rows, is_current);
+            }
             (ReadPurpose::Lines(request), Rows::Page(entries, _)) => {
                 self.rerun_with_lookup(node, now, id, *request, MessageLookup::Several(entries));
-            }
-            // Plans are a user's reminders and scheduled messages.
-            (ReadPurpose::Line(request), Rows::Plans(plans)) if is_current => {
-                self.rerun_with_lookup(node, now, id, *request, MessageLookup::Plans(plans));
-            }
-            (ReadPurpose::Line(request), Rows::Plans(_)) => {
-                self.refuse_outdated_read(node, id, request_id(&request));
             }
 
             (ReadPurpose::Expiring(request), Rows::Expiring(expiring)) => {
@@ -373,7 +358,89 @@ impl Chat {
             (ReadPurpose::Image(request, image), Rows::Events(entries)) => {
                 read_image::finish_read(image, self, node, id, request, &entries);
             }
-            (purpose, rows) => self.read_failed(node, id, &purpose, rows),
+            (purpose, rows) => self.read_failed(node, id, purpose.request_id(), rows),
+        }
+    }
+
+    /// Responds with a page of a room's history.
+    fn continue_page(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        pending: PendingPage,
+        rows: Rows,
+        is_current: bool,
+    ) {
+        let PendingPage { request, room, complete } = pending;
+        let (mut entries, has_more) = match rows {
+            Rows::Page(entries, has_more) if is_current => (entries, has_more),
+            Rows::Page(..) => return self.refuse_outdated_read(node, id, request),
+            rows => return self.read_failed(node, id, request, rows),
+        };
+
+        // The history counts as complete only if this server was up to date both before and after
+        // the read.
+        let complete = complete && self.is_complete(node, now);
+
+        // The user may have been removed during the read, and the page may hold entries that were
+        // withheld until then, so check their access again. A page can include entries of other
+        // rooms, which hold the imported history of the same conversation. Check those first.
+        entries.retain(|entry| {
+            entry.event.room == room || self.authorize_read(node, now, id, entry.event.room).is_ok()
+        });
+        match self.authorize_read(node, now, id, room) {
+            Ok(()) => self.page(node, id, request, complete, entries, has_more),
+            Err((code, reason)) => self.refuse(node, id, refusal(request, code, reason)),
+        }
+    }
+
+    /// Responds with the latest message of each conversation.
+    fn continue_latest(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        request: RequestId,
+        rows: Rows,
+        is_current: bool,
+    ) {
+        // This read reuses the query for unread messages, with a limit of one for each room. So
+        // its result is `Rows::Waiting`, which also lists the rooms whose entries did not fit.
+        let (mut entries, truncated_rooms) = match rows {
+            Rows::Waiting(entries, truncated_rooms) if is_current => (entries, truncated_rooms),
+            Rows::Waiting(..) => return self.refuse_outdated_read(node, id, request),
+            rows => return self.read_failed(node, id, request, rows),
+        };
+
+        // The user may have been removed from a room during the read.
+        let rooms = self.shown_rooms(id);
+        entries.retain(|entry| rooms.contains(&entry.event.room));
+
+        let complete = self.is_complete(node, now);
+        let has_more = !truncated_rooms.is_empty();
+        self.page(node, id, request, complete, entries, has_more);
+    }
+
+    /// Continues a feature request after a read with the purpose [`ReadPurpose::Line`].
+    fn continue_lookup(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        request: Request,
+        rows: Rows,
+        is_current: bool,
+    ) {
+        match rows {
+            Rows::Page(entries, _) | Rows::Searched(Found { lines: entries, .. }) => {
+                self.rerun_with_lookup(node, now, id, request, lookup_of_first(entries));
+            }
+            Rows::Plans(plans) if is_current => {
+                self.rerun_with_lookup(node, now, id, request, MessageLookup::Plans(plans));
+            }
+            Rows::Plans(_) => self.refuse_outdated_read(node, id, request_id(&request)),
+            rows => self.read_failed(node, id, request_id(&request), rows),
         }
     }
 
@@ -398,22 +465,29 @@ impl Chat {
         self.refuse(node, id, busy(request, reason, BUSY_MS));
     }
 
+    /// Tells a client to retry a request whose search could not be completed now.
+    fn refuse_busy_search(&mut self, node: &mut Node, id: SessionId, request: RequestId) {
+        let reason = text!("search-busy", "the server is too busy to search; try again");
+        self.refuse(node, id, busy(request, reason, BUSY_MS));
+    }
+
     /// Refuses the request of a read that failed, or whose rows don't fit its purpose.
-    fn read_failed(&mut self, node: &mut Node, id: SessionId, purpose: &ReadPurpose, rows: Rows) {
+    fn read_failed(&mut self, node: &mut Node, id: SessionId, request: RequestId, rows: Rows) {
         let reason = match rows {
             Rows::Failed(reason) => {
                 text!("disk-unreadable", "the disk could not be read: {reason}", reason)
             }
             _ => "unexpected response from storage".into(),
         };
-        self.refuse(node, id, refusal(purpose.request_id(), ErrorReason::Storage, reason));
+        self.refuse(node, id, refusal(request, ErrorReason::Storage, reason));
     }
 }
 
 /// Interprets the result of a read for one message, which is the first of `entries` if it exists.
 fn lookup_of_first(entries: Vec<Line>) -> MessageLookup {
     match entries.into_iter().next() {
-        // All that is left of a deleted message is an update.
+        // An edited message is read as a message with its current text. Only a deleted message is
+        // read as an update: the one that reports its deletion.
         Some(entry) if entry.event.is_update() => MessageLookup::Deleted,
         Some(entry) => MessageLookup::Found(entry.event),
         None => MessageLookup::Missing,
