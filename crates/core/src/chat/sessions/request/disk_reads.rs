@@ -440,6 +440,7 @@ impl Chat {
                 self.rerun_with_lookup(node, now, id, request, MessageLookup::Plans(plans));
             }
             Rows::Plans(_) => self.refuse_outdated_read(node, id, request_id(&request)),
+            Rows::Busy => self.refuse_busy_search(node, id, request_id(&request)),
             rows => self.read_failed(node, id, request_id(&request), rows),
         }
     }

@@ -235,6 +235,16 @@ fn withheld_message_is_neither_a_hit_nor_a_reason_for_another_page() {
 }
 
 #[test]
+fn search_for_an_author_is_refused_while_too_many_are_waiting() {
+    let (mut world, [ann, ..]) = tea();
+    world.fsync = Fsync::Stuck;
+    // No user has this name, so the server first searches the stored messages for it.
+    submit(&mut world, ann.session, &with!(search_for("x"), from = Some("zoe".into())));
+    world.read_done(Rows::Busy);
+    assert_eq!(response(&mut world, ann.session), Err(Code::Busy));
+}
+
+#[test]
 fn search_is_refused_while_too_many_are_waiting() {
     let (mut world, [ann, ..]) = tea();
     world.fsync = Fsync::Stuck;
