@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::chat::features::account::delete::DeleteAccount;
+use crate::chat::features::account::favourites::{FAVOURITES_MAX, SetFavourite, is_favourite};
 use crate::chat::features::admin::appoint::Appoint;
 use crate::chat::features::admin::identities::{
     AssignIdentity, HELD_MAX, IdentityList, ListIdentities, OwnIdentities,
@@ -30,6 +31,7 @@ use crate::chat::tests::transcript::show;
 use crate::chat::tests::world::{self, with_disk};
 use crate::config::Limits;
 use crate::kit::with;
+use crate::replica::ImportedState;
 use crate::types::event::{Body, Identity, Msg, Rank};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::strings::name::check_direction;
@@ -385,6 +387,27 @@ fn assignment_needs_a_known_identity_and_a_real_account_with_space() {
     names[1..].iter().for_each(|name| cluster.assign(&olga, name, &olga));
     let answer = cluster.submit(&olga, &AssignIdentity::new(identity("u0"), Some(olga.account)));
     assert!(answer.ends_with("olga has reached the limit of 64 imported identities"), "{answer}");
+}
+
+#[test]
+fn inherited_favourite_can_be_removed_at_the_limit() {
+    let (mut cluster, olga) = Cluster::new();
+    let tea = room(Public, "tea", &["ann"]);
+    cluster.import(0, &[&tea]);
+    let own = (0..FAVOURITES_MAX).map(|n| (olga.account, RoomId::public(&format!("r{n}"))));
+    for (user, room) in own.chain([(identity("ann"), id(&tea))]) {
+        let now = cluster.servers.now;
+        let replica = cluster.servers.replicas[0].as_mut().unwrap();
+        replica.import_state(now, &ImportedState::Favourite(user, room)).unwrap();
+        cluster.servers.settle();
+    }
+    cluster.assign(&olga, "ann", &olga);
+    assert!(is_favourite(&cluster.converged(), olga.account, id(&tea)));
+
+    cluster.succeeds(&olga, &SetFavourite::new(id(&tea), false));
+    assert!(!is_favourite(&cluster.converged(), olga.account, id(&tea)));
+    let answer = cluster.submit(&olga, &SetFavourite::new(id(&tea), true));
+    assert!(answer.ends_with("remove one first"), "{answer}");
 }
 
 #[test]
