@@ -242,12 +242,12 @@ impl<'s, 'a> Wrapper<'s, 'a> {
     /// allowed beside wide characters, because their scripts use no spaces between words.
     fn may_break_before(&self, next: &str, next_width: u16) -> bool {
         let Some(last) = self.row.last() else { return false };
-        if OPENING_PUNCTUATION.contains(last.text) {
+        if OPENING_PUNCTUATION.contains(last.text) || CLOSING_PUNCTUATION.contains(next) {
             return false;
         }
 
-        // A wide character may begin a row, unless it is closing punctuation.
-        let is_before_wide = next_width > 1 && !CLOSING_PUNCTUATION.contains(next);
+        // Any other wide character may begin a row.
+        let is_before_wide = next_width > 1;
         // After a wide character, so may a letter or digit of any width. Narrow punctuation may
         // not: "日本ok" can break before the "o", but "日本!" can't break before the "!".
         let is_word_after_wide = last.width > 1 && next.starts_with(char::is_alphanumeric);
@@ -340,6 +340,11 @@ mod tests {
         assert_eq!(rows(&[plain("abcdefgh ij")], 5), ["abcde", "fgh", "ij"]);
         assert_eq!(rows(&[plain("one\n\n  two\n")], 10), ["one", "", "  two"]);
         assert_eq!(rows(&[], 10), [""]);
+    }
+
+    #[test]
+    fn long_vowel_mark_does_not_begin_a_row() {
+        assert_eq!(rows(&[plain("コーヒー")], 6), ["コー", "ヒー"]);
     }
 
     #[test]
