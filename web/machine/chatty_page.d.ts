@@ -35,9 +35,10 @@ export class Machine {
     /**
      * Takes over a closed tab's outbox, and returns whether that was possible.
      */
-    adopt_outbox(now: number, messages: Uint8Array | number[], changes: Uint8Array | number[]): boolean;
+    adopt_outbox(now_ms: number, messages: Uint8Array | number[], changes: Uint8Array | number[]): boolean;
     /**
-     * Takes over what a closed tab has left. Returns what remains of its state, if that has changed.
+     * Takes over the drafts and other unsent work in a closed tab's saved state. Returns that
+     * state without them, or nothing if it had none.
      */
     adopt_state(state: Uint8Array | number[]): Uint8Array | undefined;
     /**
@@ -52,7 +53,7 @@ export class Machine {
      */
     bytes_in(now_ms: number, conn: number, bytes: Uint8Array | number[]): void;
     /**
-     * The completions for the word before the cursor.
+     * The completions for the last word of `before`, which is the text before the cursor.
      */
     complete(before: string): string[];
     /**
@@ -64,7 +65,8 @@ export class Machine {
      */
     disconnected(now_ms: number, conn: number, reason: string): void;
     /**
-     * Returns `[Snapshot, (ConversationSummary | number)[]]` as JSON. See [`machine::Machine::draw`].
+     * Like `show`, for a snapshot that is going to be drawn. Returns `[Snapshot,
+     * (ConversationSummary | number)[] | null]` as JSON. See [`machine::Machine::draw`].
      *
      * # Errors
      * The JSON is not a valid viewport.
@@ -83,15 +85,17 @@ export class Machine {
      */
     is_drawn(): boolean;
     /**
-     * Reports that the outbox is saved up to this version.
+     * Reports that the step `keep_outbox` with this number has completed.
      */
-    kept(now_ms: number, batch: number): void;
+    kept(now_ms: number, number: number): void;
     /**
-     * Takes all of the account's stored drafts.
+     * Merges all of the account's stored drafts, which its tabs share, into this tab's.
      */
     merge_drafts(records: Uint8Array[]): void;
     /**
-     * See [`Config`]. Without `left`, nothing is saved. `visitor` is a `Visitor` as JSON.
+     * Creates the state machine from the fields of [`Config`]. `pages` are the servers' web
+     * addresses. `left` has the saved outboxes, and is absent if the browser has no storage.
+     * `visitor` is a `Visitor` as JSON.
      *
      * # Errors
      * The JSON is not a valid visitor.
@@ -106,7 +110,7 @@ export class Machine {
      */
     people(): string | undefined;
     /**
-     * Returns the next command for the web app.
+     * Returns the next command for the web app as a step, or nothing if there is none.
      */
     poll(): Step | undefined;
     /**
@@ -139,24 +143,27 @@ export class Machine {
 }
 
 /**
- * A file's hash in hexadecimal, from the joined hashes of its pieces. Hash a thumbnail as a file of one piece.
+ * A file's hash in hexadecimal, from the concatenated hashes of its pieces. Hash a thumbnail as a
+ * file of one piece.
  */
 export function hash_file(piece_hashes: Uint8Array | number[]): string;
 
 /**
- * The 32-byte hash of the piece with this index, of a file with this size. Pieces are 512 KiB, and an empty file has
- * one empty piece. The hashes of all pieces, joined, are the part `hashes` of an upload.
+ * The 32-byte hash of one piece of a file. Files are hashed in pieces of 512 KiB, and an empty
+ * file has one empty piece. An upload sends the hashes of all pieces, concatenated, as its part
+ * named `hashes`.
  */
 export function hash_piece(file_size: number, index: number, piece: Uint8Array | number[]): Uint8Array;
 
 /**
- * Sets the function that returns the emoji with a name.
+ * Sets the function that returns the emoji for the name in a shortcode, such as `smile`.
  */
 export function setShortcodes(lookup: (name: string) => string | undefined): void;
 
 /**
- * Sets the function that formats the Fluent message with an ID, given its arguments as JSON. If it returns nothing,
- * the terminal's English is shown.
+ * Sets the function that translates a text. It gets the ID of a message in the web app's Fluent
+ * files, and the arguments as JSON. If it returns nothing, the English in the Rust source is
+ * shown.
  */
 export function setTranslator(translator: (id: string, args: string) => string | undefined): void;
 

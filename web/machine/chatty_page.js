@@ -33,13 +33,13 @@ export class Machine {
     }
     /**
      * Takes over a closed tab's outbox, and returns whether that was possible.
-     * @param {number} now
+     * @param {number} now_ms
      * @param {Uint8Array | number[]} messages
      * @param {Uint8Array | number[]} changes
      * @returns {boolean}
      */
-    adopt_outbox(now, messages, changes) {
-        const val3 = +now;
+    adopt_outbox(now_ms, messages, changes) {
+        const val3 = +now_ms;
         let ptr0, len0, ptr1, len1;
         try {
             ptr0 = passArray8ToWasm0(messages, wasm.__wbindgen_malloc);
@@ -55,7 +55,8 @@ export class Machine {
         return ret !== 0;
     }
     /**
-     * Takes over what a closed tab has left. Returns what remains of its state, if that has changed.
+     * Takes over the drafts and other unsent work in a closed tab's saved state. Returns that
+     * state without them, or nothing if it had none.
      * @param {Uint8Array | number[]} state
      * @returns {Uint8Array | undefined}
      */
@@ -109,7 +110,7 @@ export class Machine {
         wasm.machine_bytes_in(this.__wbg_ptr, val2, val3, ptr0, len0);
     }
     /**
-     * The completions for the word before the cursor.
+     * The completions for the last word of `before`, which is the text before the cursor.
      * @param {string} before
      * @returns {string[]}
      */
@@ -143,7 +144,8 @@ export class Machine {
         wasm.machine_disconnected(this.__wbg_ptr, val2, val3, ptr0, len0);
     }
     /**
-     * Returns `[Snapshot, (ConversationSummary | number)[]]` as JSON. See [`machine::Machine::draw`].
+     * Like `show`, for a snapshot that is going to be drawn. Returns `[Snapshot,
+     * (ConversationSummary | number)[] | null]` as JSON. See [`machine::Machine::draw`].
      *
      * # Errors
      * The JSON is not a valid viewport.
@@ -193,15 +195,15 @@ export class Machine {
         return ret !== 0;
     }
     /**
-     * Reports that the outbox is saved up to this version.
+     * Reports that the step `keep_outbox` with this number has completed.
      * @param {number} now_ms
-     * @param {number} batch
+     * @param {number} number
      */
-    kept(now_ms, batch) {
-        wasm.machine_kept(this.__wbg_ptr, now_ms, batch);
+    kept(now_ms, number) {
+        wasm.machine_kept(this.__wbg_ptr, now_ms, number);
     }
     /**
-     * Takes all of the account's stored drafts.
+     * Merges all of the account's stored drafts, which its tabs share, into this tab's.
      * @param {Uint8Array[]} records
      */
     merge_drafts(records) {
@@ -210,7 +212,9 @@ export class Machine {
         wasm.machine_merge_drafts(this.__wbg_ptr, ptr0, len0);
     }
     /**
-     * See [`Config`]. Without `left`, nothing is saved. `visitor` is a `Visitor` as JSON.
+     * Creates the state machine from the fields of [`Config`]. `pages` are the servers' web
+     * addresses. `left` has the saved outboxes, and is absent if the browser has no storage.
+     * `visitor` is a `Visitor` as JSON.
      *
      * # Errors
      * The JSON is not a valid visitor.
@@ -281,7 +285,7 @@ export class Machine {
         return v1;
     }
     /**
-     * Returns the next command for the web app.
+     * Returns the next command for the web app as a step, or nothing if there is none.
      * @returns {Step | undefined}
      */
     poll() {
@@ -358,7 +362,8 @@ export class Machine {
 if (Symbol.dispose) Machine.prototype[Symbol.dispose] = Machine.prototype.free;
 
 /**
- * A file's hash in hexadecimal, from the joined hashes of its pieces. Hash a thumbnail as a file of one piece.
+ * A file's hash in hexadecimal, from the concatenated hashes of its pieces. Hash a thumbnail as a
+ * file of one piece.
  * @param {Uint8Array | number[]} piece_hashes
  * @returns {string}
  */
@@ -378,8 +383,9 @@ export function hash_file(piece_hashes) {
 }
 
 /**
- * The 32-byte hash of the piece with this index, of a file with this size. Pieces are 512 KiB, and an empty file has
- * one empty piece. The hashes of all pieces, joined, are the part `hashes` of an upload.
+ * The 32-byte hash of one piece of a file. Files are hashed in pieces of 512 KiB, and an empty
+ * file has one empty piece. An upload sends the hashes of all pieces, concatenated, as its part
+ * named `hashes`.
  * @param {number} file_size
  * @param {number} index
  * @param {Uint8Array | number[]} piece
@@ -397,7 +403,7 @@ export function hash_piece(file_size, index, piece) {
 }
 
 /**
- * Sets the function that returns the emoji with a name.
+ * Sets the function that returns the emoji for the name in a shortcode, such as `smile`.
  * @param {(name: string) => string | undefined} lookup
  */
 export function setShortcodes(lookup) {
@@ -405,8 +411,9 @@ export function setShortcodes(lookup) {
 }
 
 /**
- * Sets the function that formats the Fluent message with an ID, given its arguments as JSON. If it returns nothing,
- * the terminal's English is shown.
+ * Sets the function that translates a text. It gets the ID of a message in the web app's Fluent
+ * files, and the arguments as JSON. If it returns nothing, the English in the Rust source is
+ * shown.
  * @param {(id: string, args: string) => string | undefined} translator
  */
 export function setTranslator(translator) {
@@ -438,7 +445,7 @@ function __wbg_get_imports() {
             const ret = arg0.call(arg1, arg2, arg3);
             return ret;
         }, arguments); },
-        __wbg_error_0f03ea4f4a0dcc1f: function(arg0, arg1) {
+        __wbg_error_83043551ae7f825f: function(arg0, arg1) {
             console.error(getStringFromWasm0(arg0, arg1));
         },
         __wbg_length_186163212ffe79c3: function(arg0) {

@@ -1,1 +1,0 @@
-import{t as a,u as b}from"./part-chunk-AKB5Z4CI.js";import"./part-chunk-A7HUYRVA.js";import"./part-chunk-GI7ECBH3.js";import"./part-chunk-YRXARDYG.js";import"./part-chunk-LZ4DR4AD.js";export{b as App,a as renderFirstScreen};
