@@ -28,6 +28,8 @@ use crate::world::World;
 const GLANCE: Viewport = Viewport::new(8, None);
 /// The viewport for the final comparison.
 const LAST: Viewport = Viewport::new(50, None);
+/// The viewport for that comparison if local notes, such as errors, fill all of [`LAST`].
+const PAST_NOTES: Viewport = Viewport::new(500, None);
 
 /// The entries of a snapshot that have a position on the servers.
 #[derive(Default)]
@@ -69,6 +71,13 @@ fn opens_a_room(output: &Output) -> bool {
         }
         _ => false,
     }
+}
+
+/// The end of the active conversation, far enough back to include an entry from a server.
+fn last_entries(view: &View) -> Option<ActiveConversation> {
+    let active = view.snapshot(&LAST).active?;
+    let has_only_notes = active.entries.iter().all(|entry| view.place(entry.id).is_none());
+    if has_only_notes { view.snapshot(&PAST_NOTES).active } else { Some(active) }
 }
 
 /// Each conversation's name, unread count and mention count.
@@ -156,7 +165,7 @@ impl World {
                 view.handle(self.time, Input::Action(Action::Open(entry.id)));
                 let outputs = std::iter::from_fn(|| view.poll_output());
                 let is_opened_now = outputs.filter(opens_a_room).count() > 0;
-                let Some(active) = view.snapshot(&LAST).active else { continue };
+                let Some(active) = last_entries(&view) else { continue };
                 let visible = self.check_conversation(p, &view, &active)?;
 
                 // A user who was kicked and has rejoined finds the room in their list. Its messages
