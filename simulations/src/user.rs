@@ -152,6 +152,8 @@ pub(crate) struct SimUser {
     writing: Vec<(u64, Vec<JournalRecord>)>,
     /// How long the client takes per item, and until when.
     pub(crate) slow: (u64, Time),
+    /// Whether the last round trip that the client could measure was slow.
+    pub(crate) has_slow_round_trip: bool,
     /// By when it has repeated the last request that a server was too busy for, and has the response.
     pub(crate) retrying_until: Time,
     /// The injection that will drop its next acknowledgement.
@@ -248,6 +250,7 @@ impl SimUser {
             running: true,
             writing: Vec::new(),
             slow: (0, Time::default()),
+            has_slow_round_trip: false,
             retrying_until: Time::default(),
             loses_answer: None,
             recorded_ops: Vec::new(),

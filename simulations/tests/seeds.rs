@@ -52,6 +52,18 @@ fn regression_seeds_pass() {
     }
 }
 
+#[test]
+fn seeds_that_the_checks_once_misjudged_pass() {
+    for (seed, case) in [
+        (10_902_200, "error notes fill the viewport"),
+        (10_904_080, "a server dies while a client still takes its link for slow"),
+    ] {
+        if let Err(failure) = chatty_simulations::run(seed) {
+            panic!("seed {seed} ({case}): {} at {:?}", failure.what, failure.at);
+        }
+    }
+}
+
 /// Each schedule must end as it declares. The saved ones once violated an invariant and no longer
 /// do.
 #[test]

@@ -32,6 +32,10 @@ pub(crate) struct ClientConnection {
     held_requests: VecDeque<(Request, Time)>,
 }
 
+/// A client waits eight response times for a silent server. Beyond this, that takes up most of the
+/// time that a failover is promised in.
+const SLOW_ROUND_TRIP: Duration = Duration::from_millis(500);
+
 impl World {
     /// The one-way delay between a client and a server.
     pub(crate) fn client_delay(&mut self, user: usize) -> u64 {
@@ -199,6 +203,9 @@ impl World {
         connection.last_item = connection.last_item.max(time + Duration::from_micros(delay));
         connection.last_item = connection.last_item + Duration::from_micros(takes);
         let at = connection.last_item;
+        if matches!(**item, Item::Welcome(_) | Item::Pong(_)) {
+            reader.has_slow_round_trip = takes > 0 && at.since(time) > SLOW_ROUND_TRIP;
+        }
         self.at(at, Action::Item { connection: id, item: item.clone(), cost, sent: time });
         if takes > 0 {
             self.record_effect(Fault::SlowClient, FaultSite::Client(user));

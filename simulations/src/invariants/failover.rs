@@ -93,7 +93,9 @@ impl World {
 
         for (p, watch) in watches.iter_mut().enumerate() {
             let user = &self.users[p];
-            if !is_promised || !user.is_running() || user.is_cut() || user.slow.1 > self.time {
+            // A client can't know that its link is fast again until it has measured that.
+            let is_slow = user.slow.1 > self.time || user.has_slow_round_trip;
+            if !is_promised || !user.is_running() || user.is_cut() || is_slow {
                 *watch = ClientWatch { checked: watch.checked, ..ClientWatch::default() };
                 continue;
             }
