@@ -2,7 +2,7 @@
 //!
 //! The client sends some ranges of messages, each with a digest of what it holds there. The server
 //! reads the ranges from disk one after another, and compares their digests with the client's. A
-//! [`Comparison`] carries the request from one read to the next.
+//! `Comparison` carries the request from one read to the next.
 //!
 //! A range counts as changed unless it is shown to be equal. So a range that the requester can't
 //! read, or that is too long, is reported as changed.
