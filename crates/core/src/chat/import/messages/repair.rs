@@ -101,7 +101,7 @@ impl Repair {
         self.edit_id.is_none() && self.reactions.is_empty()
     }
 
-    /// The annotations that carry out the repair. `access` lists the access changes, such as bans,
+    /// The annotations that make the repair. `access` lists the access changes, such as bans,
     /// that a server must know before it shows them. Each names those itself, because it reaches
     /// other servers without its message.
     pub(super) fn events(
