@@ -169,7 +169,7 @@ wire! {
 ///
 /// This number is also the newest database format that this program opens, so it increases with
 /// every release that adds a feature with stored data or changes the format.
-pub const SERVER_MINOR: u16 = 7;
+pub const SERVER_MINOR: u16 = 8;
 
 /// The first minor version that applies a [`Change`](crate::types::event::Change) event. An older
 /// server would store the event but never apply it, so none is sent to it.
