@@ -402,7 +402,8 @@ impl Replica {
         match frame {
             Frame::Presence(update) => self.chat.presence.apply_remote(&server_name, update),
             Frame::Load(load) => self.chat.balance.record_load(link, load),
-            Frame::Words(EphemeralBatch { words: events }) => {
+            Frame::Words(batch) if !Broadcast::handles(&batch) => {
+                let EphemeralBatch { words: events } = batch;
                 for event in events.into_iter().take(EPHEMERAL_BATCH_MAX) {
                     self.chat.on_ephemeral(&mut self.node, now, &server_name, event);
                 }

@@ -22,6 +22,9 @@
 //! [`Broadcast::poll_output`] returns. The layer does not interpret events, except to know the
 //! retention cutoffs and which messages have files.
 //!
+//! An old cluster has thousands of logs, nearly all of which have ended. Work that is done for each
+//! event, tick or client must not visit them all.
+//!
 //! Some tests use *lossy* links, which drop frames silently. The code for them is compiled only for
 //! tests and with the `models` feature. A disk can be called lossy too (`DiskHealth::Lossy`), but
 //! that is unrelated.
@@ -29,13 +32,16 @@
 //! The submodules implement the steps:
 //!
 //! - `log.rs`: the local state of one log
-//! - `link.rs`: the state of one link, and what the peer holds
+//! - `link.rs`: the state of one link
+//! - `claims.rs`: what a linked peer holds
+//! - `disk_counts.rs`: what is on a peer's disk
 //! - `receive.rs`: applying events in order
 //! - `push.rs`: forwarding them
 //! - `feeds.rs`: who pushes what to whom
 //! - `initial_feeds.rs`: the initial assignment of feeds
 //! - `repair.rs`: detecting and requesting missing events
 //! - `serve.rs`: answering such requests
+//! - `log_ranges.rs`: comparing two disks that have many logs
 //! - `cache.rs`: the cache of recent events
 //! - `write_queue.rs`: batches on their way to disk
 //! - `acks.rs`: what is durable, here and on peers
@@ -51,10 +57,13 @@
 //! - `model_checking.rs`: the protocol without a clock, for model checkers
 
 mod acks;
+mod claims;
+mod disk_counts;
 mod feeds;
 pub(crate) mod files;
 mod link;
 mod log;
+mod log_ranges;
 mod members;
 #[cfg(any(test, feature = "models"))]
 mod lossy;
@@ -89,6 +98,8 @@ use crate::config::{Config, Feeds, InitialPush, Limits, Members, Timing};
 use crate::io::{DiskHealth, Output, Peer};
 use crate::store::{Entry, LoadedState, NameHolder, RetentionCutoffs, SavedTime};
 
+use claims::Claims;
+use disk_counts::DiskCounts;
 use initial_feeds::LogKnown;
 use link::Link;
 use log::LogState;
@@ -103,6 +114,9 @@ use write_queue::WriteQueue;
 /// The maximum number of logs. Every start of a server in the cluster's life adds a log. A peer
 /// that announces more is disconnected.
 pub const LOGS_MAX: usize = 1 << 20;
+
+/// A digest costs time for each log, so its period is extended once for every this many logs.
+const LOGS_PER_DIGEST_PERIOD: usize = 1024;
 
 /// The size in bytes that flow control assumes for a control or presence frame.
 const SMALL_FRAME_COST: usize = 64;
@@ -149,14 +163,18 @@ pub struct Broadcast {
     /// The links that are up.
     links: BTreeMap<LinkId, Link>,
     /// For each server name, the log of the latest run that has had a link to this server. The
-    /// entry outlasts the link, for the plan in `initial_feeds.rs`.
+    /// entry outlasts the link.
     last_runs: BTreeMap<ServerName, Log>,
     /// The logs whose repair timer is armed, because events of them are missing.
     waiting: BTreeSet<Log>,
+    /// The logs with missing events that are not requested yet, because too many others are.
+    backlog: BTreeSet<Log>,
+    /// The logs that are forked.
+    forked: BTreeSet<Log>,
     /// The events that are synced to this server's disk.
     durable: Arc<Vector>,
     /// For each other disk, how many events of each log its server has announced.
-    disks: BTreeMap<ServerId, BTreeMap<Log, u64>>,
+    disks: BTreeMap<ServerId, DiskCounts>,
     /// The disk that currently has each server name. A name gets a new holder when its disk is
     /// replaced.
     name_holders: BTreeMap<ServerName, NameHolder>,
@@ -207,12 +225,13 @@ impl Broadcast {
             loaded.logs.iter().map(|stored| (stored.log, LogState::new(Some(stored)))).collect();
         logs.entry(own).or_insert_with(|| LogState::new(None));
 
-        let mut disks: BTreeMap<ServerId, BTreeMap<Log, u64>> = BTreeMap::new();
+        let durable: Vector = loaded.logs.iter().map(|stored| (stored.log, stored.upto)).collect();
+        let mut disks: BTreeMap<ServerId, DiskCounts> = BTreeMap::new();
         for (server, log, upto) in &loaded.disks {
-            disks.entry(*server).or_default().insert(*log, *upto);
+            let counts = disks.entry(*server).or_insert_with(|| DiskCounts::new(&durable));
+            counts.set(*log, *upto, &durable);
         }
 
-        let durable: Vector = loaded.logs.iter().map(|stored| (stored.log, stored.upto)).collect();
         // `slot` is the released word for a server name.
         let name_holders: BTreeMap<ServerName, NameHolder> =
             loaded.slots.iter().map(|holder| (holder.slot.clone(), holder.clone())).collect();
@@ -230,6 +249,8 @@ impl Broadcast {
             links: BTreeMap::new(),
             last_runs: BTreeMap::new(),
             waiting: BTreeSet::new(),
+            backlog: BTreeSet::new(),
+            forked: BTreeSet::new(),
             durable: Arc::new(durable),
             disks,
             name_holders,
@@ -318,6 +339,7 @@ impl Broadcast {
         let peer_log_known =
             if self.logs.contains_key(&peer_log) { LogKnown::Before } else { LogKnown::Now };
         self.ensure_log(peer_log);
+        self.last_runs.insert(peer.slot.clone(), peer_log);
 
         // The peer has reported the health of its disk in its `Hello`.
         match peer.standing {
@@ -352,7 +374,7 @@ impl Broadcast {
             response_time: Duration::ZERO,
             busy_until: Time::default(),
             peer,
-            has: BTreeMap::new(),
+            claims: Claims::default(),
             unannounced: BTreeSet::new(),
             announce_at: None,
             piggyback_from: Time::from_micros(0),
@@ -369,6 +391,7 @@ impl Broadcast {
             has_announced: false,
             accused: false,
             pending_digest: None,
+            pending_ranges: None,
             vector: BTreeMap::new(),
             #[cfg(any(test, feature = "models"))]
             proof: Confirmation::default(),
@@ -425,6 +448,7 @@ impl Broadcast {
                 self.on_digest(link, digest.hash);
                 Ok(())
             }
+            Frame::Words(batch) => self.on_ephemeral(link, &batch),
             Frame::Want(want) => self.on_want(link, want),
             Frame::Prune(Logs { logs }) => {
                 self.on_prune(link, &logs);
@@ -465,7 +489,6 @@ impl Broadcast {
             | Frame::Files(_)
             | Frame::Leaving(_)
             | Frame::Load(_)
-            | Frame::Words(_)
             | Frame::Settle(_)
             | Frame::Settled(_)
             | Frame::Presence(_) => Ok(()),
@@ -493,6 +516,8 @@ impl Broadcast {
             self.push(&pending);
         }
 
+        self.request_backlog(now);
+
         // Continue the responses to all peers' `Want` requests.
         self.pump_all();
 
@@ -508,7 +533,7 @@ impl Broadcast {
     /// Records that a peer holds a log at least as far as event `upto`.
     fn link_has(&mut self, link: LinkId, log: Log, upto: u64) {
         if let Some(link) = self.links.get_mut(&link) {
-            link.raise_has(log, upto);
+            link.claims.raise(log, upto, &self.durable);
         }
     }
 
@@ -592,7 +617,8 @@ impl Broadcast {
         }
 
         if self.digest_at <= now.time {
-            self.digest_at = now.time + self.timing.digest_period;
+            let periods = 1 + self.logs.len() / LOGS_PER_DIGEST_PERIOD;
+            self.digest_at = now.time + self.timing.digest_period * periods as u32;
             self.send_digest_to_random_link();
         }
     }
@@ -625,6 +651,10 @@ impl Broadcast {
             let will_announce =
                 link.unannounced.is_empty() || link.announce_at.or(link.ack_at).is_some();
             assert!(will_announce, "{id:?}: what is durable will be announced");
+            link.claims.assert_invariants(&self.durable);
+        }
+        for counts in self.disks.values() {
+            counts.assert_invariants(&self.durable);
         }
         self.writing.assert_invariants();
     }
@@ -647,6 +677,7 @@ impl Broadcast {
 
         let is_armed = state.repair.deadline().is_some();
         assert_eq!(is_armed, self.waiting.contains(&log), "{log}: timers are known");
+        assert_eq!(state.forked, self.forked.contains(&log), "{log}: forks are known");
         state.feeding.assert_invariants(self.feeds.max());
     }
 }

@@ -27,13 +27,14 @@ use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::frame::{HAVES_MAX, Have, Haves};
 
 use super::sites::ANNOUNCE_AFTER;
-use super::{Broadcast, Frame, Link, Now, Output, Peer};
+use super::{Broadcast, DiskCounts, Frame, Link, Now, Output, Peer};
 use crate::config::{Members, Timing};
 use crate::io::{DiskHealth, Severity};
 use crate::store::{Batch, Compaction, Entry, NameHolder, RetentionCutoffs, SweepAfter};
 
-/// The most logs that [`Broadcast::not_everywhere`] returns only because a server at another site
-/// may lack their events. This keeps session tokens small.
+/// The most ended logs that [`Broadcast::not_everywhere`] returns for each server of this site.
+const TOKEN_LOGS_MAX: usize = 64;
+/// The most logs that it returns for each server at another site.
 const TOKEN_SITE_LOGS_MAX: usize = 8;
 
 /// A message ID is a UUIDv7, which has its Unix milliseconds above this many bits.
@@ -84,7 +85,11 @@ impl Broadcast {
                 durable.raise(*log, event.seq);
             }
 
+            for counts in self.disks.values_mut() {
+                counts.compare(*log, durable);
+            }
             for link in self.links.values_mut() {
+                link.claims.on_durable(*log, event.seq);
                 schedule_announcement(link, *log, now.time, &self.members, &self.timing);
             }
         }
@@ -131,8 +136,8 @@ impl Broadcast {
 
     /// Raises a disk's count for a log to `upto`, unless it is already that high.
     pub(super) fn raise_disk(&mut self, server: ServerId, log: Log, upto: u64) {
-        let counted = self.disks.get(&server).and_then(|disk| disk.get(&log));
-        if counted.is_none_or(|counted| *counted < upto) {
+        let counted = self.disks.get(&server).and_then(|disk| disk.get(log));
+        if counted.is_none_or(|counted| counted < upto) {
             self.set_disk(server, log, upto);
         }
     }
@@ -140,8 +145,9 @@ impl Broadcast {
     /// Sets a disk's count for a log, even to a lower value. A changed count is stored by a later
     /// write.
     pub(super) fn set_disk(&mut self, server: ServerId, log: Log, upto: u64) {
-        let previous = self.disks.entry(server).or_default().insert(log, upto);
-        if previous != Some(upto) {
+        let counts = self.disks.entry(server).or_insert_with(|| DiskCounts::new(&self.durable));
+        let has_changed = counts.set(log, upto, &self.durable);
+        if has_changed {
             self.writing.count_disk(server, log, upto);
         }
     }
@@ -226,7 +232,7 @@ impl Broadcast {
 
     /// How many events of a log are counted for a peer's disk.
     pub(super) fn disk_count(&self, server: ServerId, log: Log) -> u64 {
-        self.disks.get(&server).and_then(|disk| disk.get(&log)).copied().unwrap_or(0)
+        self.disks.get(&server).and_then(|disk| disk.get(log)).unwrap_or(0)
     }
 
     /// How many of `events` are not known to be on the named peer's disk. Callers, such as a drain,
@@ -266,35 +272,56 @@ impl Broadcast {
 
     /// This disk's vector, reduced to the logs of which some server may lack events.
     ///
-    /// A session token names these events, so that a client's next server can wait for them. Of the
-    /// logs that only other sites may lack, just the newest few are included, and no import logs.
+    /// A session token names these events, so that a client's next server can wait for them. To keep
+    /// it small, only the newest logs that each server lacks are included, and those that servers
+    /// are writing now. A server that lacks even more is catching up, and accepts no clients.
     pub fn not_everywhere(&self) -> Vector {
-        let names = self.members.all.iter().map(|server| &server.name);
-        let local = names.clone().filter(|name| !self.members.is_remote(name));
-        let remote = names.filter(|name| self.members.is_remote(name));
+        let peer_logs = self.links.values().map(|link| Log::of(link.peer.origin));
+        let running: Vec<Log> = peer_logs.chain([self.own]).collect();
 
-        let lacking_locally =
-            self.durable.iter().filter(|(log, upto)| self.any_may_lack(local.clone(), *log, *upto));
-        let lacking_remotely: Vec<(Log, u64)> = self
-            .durable
-            .iter()
-            .filter(|(log, upto)| self.any_may_lack(remote.clone(), *log, *upto))
-            .filter(|(log, _)| !log.origin.is_import())
-            .collect();
-
-        // Logs sort by the start of their run, so the last ones are the newest.
-        let newest_lacking_remotely = lacking_remotely.into_iter().rev().take(TOKEN_SITE_LOGS_MAX);
-        lacking_locally.chain(newest_lacking_remotely).collect()
+        let mut logs = self.forked.clone();
+        for name in self.members.all.iter().map(|server| &server.name) {
+            // No server waits for imported history.
+            let lacking = self.newest_lacking_on(name).filter(|log| !log.origin.is_import());
+            if self.members.is_remote(name) {
+                logs.extend(lacking.take(TOKEN_SITE_LOGS_MAX));
+            } else {
+                let logs_max = if bug!(TokenNamesAllLogs) { usize::MAX } else { TOKEN_LOGS_MAX };
+                logs.extend(lacking.take(logs_max));
+                logs.extend(
+                    running
+                        .iter()
+                        .filter(|log| self.on_disk_of(name, **log) < self.durable.upto(**log)),
+                );
+            }
+        }
+        logs.into_iter().map(|log| (log, self.durable.upto(log))).collect()
     }
 
-    /// Whether one of these servers is not known to have the first `upto` events of a log on disk.
-    fn any_may_lack<'a>(
-        &self,
-        mut names: impl Iterator<Item = &'a ServerName>,
-        log: Log,
-        upto: u64,
-    ) -> bool {
-        names.any(|name| self.on_disk_of(name, log) < upto)
+    /// The logs of which this disk has more than the named server's disk is known to have, newest
+    /// first.
+    fn newest_lacking_on(&self, server_name: &ServerName) -> Box<dyn Iterator<Item = Log> + '_> {
+        let holder = self.name_holders.get(server_name).map(|holder| holder.server);
+        if holder == Some(self.server) && self.disk_health != DiskHealth::RolledBack {
+            return Box::new(std::iter::empty());
+        }
+
+        // Logs sort by the start of their run, so the last ones are the newest.
+        let healthy_holder = holder.filter(|server| !self.rolled_back.contains(server));
+        match healthy_holder.and_then(|server| self.disks.get(&server)) {
+            Some(counts) => Box::new(counts.lacking().iter().rev().copied()),
+            None => {
+                let on_disk = self.logs.iter().rev().filter(|(_, state)| state.durable > 0);
+                Box::new(on_disk.map(|(log, _)| *log))
+            }
+        }
+    }
+
+    /// How many events on this disk are not known to be on the named peer's disk.
+    pub(crate) fn unsent_to(&self, server_name: &ServerName) -> u64 {
+        let logs = self.newest_lacking_on(server_name).chain(self.forked.iter().copied());
+        let events: Vector = logs.map(|log| (log, self.durable.upto(log))).collect();
+        self.missing_on(server_name, &events)
     }
 
     /// Whether this server has heard of a log, even if it holds none of its events.
@@ -325,23 +352,23 @@ impl Broadcast {
 
     /// Everything that linked peers claim, except forked logs, which are not fetched.
     pub fn claimed(&self) -> Vector {
-        self.claimed_where(|_| true)
+        let claimed = self.links.values().flat_map(|link| link.claims.all());
+        claimed.filter(|(log, _)| !self.is_forked(*log)).collect()
     }
 
-    /// Like [`Self::claimed`], for the links that `includes` accepts.
+    /// The claims that go beyond this disk, of the links that `includes` accepts. Forked logs are
+    /// left out.
     pub(super) fn claimed_where(&self, includes: impl Fn(&Link) -> bool) -> Vector {
-        let claimed = self
-            .links
-            .values()
-            .filter(|link| includes(link))
-            .flat_map(|link| link.has.iter().map(|(log, upto)| (*log, *upto)));
+        let links = self.links.values().filter(|link| includes(link));
+        let claimed = links.flat_map(|link| link.claims.ahead());
         claimed.filter(|(log, _)| !self.is_forked(*log)).collect()
     }
 
     /// Whether everything that linked peers claim is on this disk. Import logs are left out,
     /// because no decision depends on them.
     pub(crate) fn has_all_claimed(&self) -> bool {
-        self.durable.covers_all(&self.claimed().without_imports())
+        let mut ahead = self.links.values().flat_map(|link| link.claims.ahead());
+        ahead.all(|(log, _)| log.origin.is_import() || self.is_forked(log))
     }
 
     /// Whether a peer has announced everything that it holds.
@@ -351,8 +378,13 @@ impl Broadcast {
 
     /// The logs that a peer claims, each with the number of its events.
     pub fn held_by(&self, link: LinkId) -> impl Iterator<Item = (Log, u64)> + '_ {
-        let has = self.links.get(&link).into_iter().flat_map(|link| &link.has);
-        has.map(|(log, upto)| (*log, *upto))
+        self.links.get(&link).into_iter().flat_map(|link| link.claims.all())
+    }
+
+    /// Like [`Self::held_by`], but only the logs in which the peer is ahead of this disk.
+    #[doc(hidden)]
+    pub fn ahead_on(&self, link: LinkId) -> impl Iterator<Item = (Log, u64)> + '_ {
+        self.links.get(&link).into_iter().flat_map(|link| link.claims.ahead())
     }
 
     /// The most events of a log that any linked peer claims, or 0 if the log is forked.
@@ -362,12 +394,12 @@ impl Broadcast {
 
     /// Whether two different events were seen with the same sequence number in this log.
     pub fn is_forked(&self, log: Log) -> bool {
-        self.logs.get(&log).is_some_and(|state| state.forked)
+        self.forked.contains(&log)
     }
 
     /// Whether any log is forked, which means that peers hold events that this server does not.
     pub fn has_forks(&self) -> bool {
-        self.logs.values().any(|state| state.forked)
+        !self.forked.is_empty()
     }
 
     /// Whether another host, such as a clone of this machine, writes to this run's log. Events

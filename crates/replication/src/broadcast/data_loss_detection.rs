@@ -27,11 +27,9 @@ use crate::io::{DiskHealth, Output, Peer, Severity};
 
 impl Broadcast {
     /// This server's full vector: for each log, the number of events on disk and their chain value.
-    fn on_disk(&self) -> impl Iterator<Item = Have> + '_ {
-        self.durable.iter().filter_map(|(log, upto)| {
-            let chain = self.logs.get(&log)?.durable_chain;
-            Some(Have { log, upto, chain })
-        })
+    pub(super) fn on_disk(&self) -> impl Iterator<Item = Have> + '_ {
+        let logs = self.logs.iter().filter(|(_, state)| state.durable > 0);
+        logs.map(|(log, state)| Have { log: *log, upto: state.durable, chain: state.durable_chain })
     }
 
     /// A hash of everything on disk.
@@ -39,10 +37,15 @@ impl Broadcast {
         Digest::of(self.on_disk())
     }
 
-    /// Sends the full vector, in as many frames as it needs. A frame with fewer than [`HAVES_MAX`]
-    /// entries marks the end.
+    /// Sends the full vector.
     pub(crate) fn send_vector(&mut self, link: LinkId) {
         let haves: Vec<Have> = self.on_disk().collect();
+        self.send_as_vector(link, &haves);
+    }
+
+    /// Sends as many `Vector` frames as `haves` need. A frame with fewer than [`HAVES_MAX`] entries
+    /// marks the end.
+    pub(super) fn send_as_vector(&mut self, link: LinkId, haves: &[Have]) {
         let full_frames = haves.len() / HAVES_MAX;
         let (in_full_frames, rest) = haves.split_at(full_frames * HAVES_MAX);
 
@@ -71,7 +74,8 @@ impl Broadcast {
         let Some(sender) = self.links.get_mut(&link) else { return };
         sender.has_announced = true;
         let peer = sender.peer.clone();
-        let announced = self.disks.get(&peer.server).cloned().unwrap_or_default();
+        let announced = self.disks.get(&peer.server).map(|counts| counts.all().clone());
+        let announced = announced.unwrap_or_default();
 
         match (find_loss(&announced, vector), peer.standing) {
             // The disk has lost events, and its server doesn't know.
@@ -130,9 +134,9 @@ impl Broadcast {
     /// copying only what is on this server's disk now. An event that is still being written here
     /// may be among those that the peer has lost, and must not be counted as being on both disks.
     pub(super) fn on_peer_reports_damage(&mut self, peer: &Peer) {
-        let announced = self.disks.remove(&peer.server).unwrap_or_default();
-        for log in announced.into_keys() {
-            self.set_disk(peer.server, log, 0);
+        let Some(announced) = self.disks.remove(&peer.server) else { return };
+        for log in announced.all().keys() {
+            self.set_disk(peer.server, *log, 0);
         }
     }
 

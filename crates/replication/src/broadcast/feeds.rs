@@ -35,6 +35,8 @@ use crate::io::Severity;
 
 /// A link is pruned once a surplus link has pushed this many times within `Timing::prune_window`.
 const SURPLUS_PUSHES_TO_PRUNE: u8 = 2;
+/// How many of the newest logs count as recent.
+const RECENT_LOGS_MAX: usize = 128;
 
 /// Which links push one log to this server, and to which links this server does not push it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
@@ -348,15 +350,20 @@ impl Broadcast {
     /// Replaces the feeds that have stopped responding. Call this after the health of links has
     /// changed.
     pub fn check_feeds(&mut self, now: Now) {
-        let graftable: Vec<Log> = self
-            .logs
-            .iter()
-            .filter(|(_, state)| state.feeding.has_pruned_or_idle())
-            .map(|(log, _)| *log)
-            .collect();
-        for log in graftable {
+        for log in self.recent_logs() {
             self.graft_if_needed(now, log);
         }
+    }
+
+    /// The logs that are likely to grow: the newest ones, and the latest of each server that has
+    /// been linked. Only their feeds are looked after. If another log grows and is not pushed, the
+    /// request for its events also grafts a link.
+    fn recent_logs(&self) -> BTreeSet<Log> {
+        // Import logs sort after all others, and must not displace them.
+        let imports = self.logs.keys().rev().take_while(|log| log.origin.is_import());
+        let runs = self.logs.keys().rev().skip_while(|log| log.origin.is_import());
+        let newest = imports.take(RECENT_LOGS_MAX).chain(runs.take(RECENT_LOGS_MAX));
+        newest.chain(self.last_runs.values()).chain([&self.own]).copied().collect()
     }
 
     /// Drops the pushed events that are queued for a peer that is too slow, and mutes all logs on
@@ -384,8 +391,10 @@ impl Broadcast {
     /// Handles a peer's `Lagging`: the peer has dropped its send queue for this server, and pushes
     /// nothing until it is asked. This server asks for each log once it has nearly caught up.
     pub(super) fn on_lagging(&mut self, link: LinkId) {
-        for state in self.logs.values_mut() {
-            state.feeding.prune(link);
+        for log in self.recent_logs() {
+            if let Some(state) = self.logs.get_mut(&log) {
+                state.feeding.prune(link);
+            }
         }
         if let Some(link) = self.links.get_mut(&link) {
             link.lagged = true;

@@ -71,7 +71,6 @@ impl Broadcast {
 
         // This server may have lost its link to a server that the peer still reaches. The peer
         // follows the plan for that server's log too, so expect only the planned pushes.
-        self.last_runs.insert(peer.slot.clone(), peer_log);
         for (author, log) in &self.last_runs {
             let is_author_unlinked = live_logs.iter().all(|(live_log, _)| live_log != log);
             if is_author_unlinked

@@ -10,14 +10,13 @@ use crate::store::Batch;
 
 impl Broadcast {
     /// Panics if a peer is known to hold an event that is missing here, and no timer is armed to
-    /// request it. This is separate from [`Self::assert_invariants`] because it scans every log of
-    /// every link.
+    /// request it.
     pub fn assert_repair_pending(&self) {
-        for (log, upto) in self.links.values().flat_map(|link| &link.has) {
-            let has_repair_timer = self.waiting.contains(log);
-            let is_nothing_missing = self.lacking(*log, *upto) == 0;
+        for (log, upto) in self.links.values().flat_map(|link| link.claims.ahead()) {
+            let will_be_requested = self.waiting.contains(&log) || self.backlog.contains(&log);
+            let is_nothing_missing = self.lacking(log, upto) == 0;
             assert!(
-                has_repair_timer || is_nothing_missing,
+                will_be_requested || is_nothing_missing,
                 "{log}: a link has more, and nobody waits for it or asks"
             );
         }

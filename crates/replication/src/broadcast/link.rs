@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::claims::Claims;
 #[cfg(any(test, feature = "models"))]
 use super::lossy::Confirmation;
 use super::serve::ServeQueue;
@@ -41,9 +42,8 @@ pub(super) struct Link {
     pub(super) response_time: Duration,
     /// The time until which requested events may still be on their way. Only slow links set it.
     pub(super) busy_until: Time,
-    /// How many events of each log the peer holds, durably or not, according to what it has
-    /// announced and sent.
-    pub(super) has: BTreeMap<Log, u64>,
+    /// The events that the peer holds, durably or not, according to what it has announced and sent.
+    pub(super) claims: Claims,
     /// The logs of which more events have become durable here since the last announcement to the
     /// peer.
     pub(super) unannounced: BTreeSet<Log>,
@@ -80,6 +80,8 @@ pub(super) struct Link {
     /// The hash in the last `Digest` sent to the peer, and this disk's vector at that time. If the
     /// peer sends the same hash, its disk holds that vector.
     pub(super) pending_digest: Option<(u64, Arc<Vector>)>,
+    /// This disk's vector when the hashes of its ranges were sent, until the peer has answered.
+    pub(super) pending_ranges: Option<Arc<Vector>>,
     /// The part of the peer's full vector that has arrived so far. A long vector takes several
     /// frames.
     pub(super) vector: BTreeMap<Log, u64>,
@@ -132,12 +134,6 @@ impl Link {
 
     /// How many events of a log the peer is known to hold.
     pub(super) fn has(&self, log: Log) -> u64 {
-        self.has.get(&log).copied().unwrap_or(0)
-    }
-
-    /// Records that the peer holds at least the first `upto` events of a log.
-    pub(super) fn raise_has(&mut self, log: Log, upto: u64) {
-        let has = self.has.entry(log).or_insert(0);
-        *has = upto.max(*has);
+        self.claims.upto(log)
     }
 }

@@ -65,8 +65,8 @@ impl Broadcast {
     /// that now holds less is then not taken for rolled back. This is for a server that is joining,
     /// and for the survivors of a recovery.
     pub(crate) fn forget_peer_disks(&mut self) {
-        for (server, logs) in std::mem::take(&mut self.disks) {
-            for log in logs.into_keys() {
+        for (server, counts) in std::mem::take(&mut self.disks) {
+            for log in counts.all().keys().copied() {
                 // Overwrite the stored number of events too.
                 self.writing.count_disk(server, log, 0);
             }
@@ -98,13 +98,13 @@ impl Broadcast {
 
     /// The events that a peer is known to hold, because it has announced or sent them.
     pub(crate) fn claimed_by(&self, link: LinkId) -> Vector {
-        let has = self.links.get(&link).into_iter().flat_map(|link| &link.has);
-        has.map(|(log, upto)| (*log, *upto)).collect()
+        self.held_by(link).collect()
     }
 
     /// The logs in which two different events were seen with the same sequence number.
-    pub(crate) fn forked_logs(&self) -> Vec<Log> {
-        self.logs.iter().filter(|(_, state)| state.forked).map(|(log, _)| *log).collect()
+    #[doc(hidden)]
+    pub fn forked_logs(&self) -> Vec<Log> {
+        self.forked.iter().copied().collect()
     }
 
     /// Whether all events that this run has written are on its disk.

@@ -140,8 +140,8 @@ impl Broadcast {
     /// a model of those must not call this.
     pub fn forget_shared_holdings(&mut self) {
         for link in self.links.values_mut() {
-            let held = |log: &Log| self.logs.get(log).map_or(0, LogState::held);
-            link.has.retain(|log, upto| *upto > held(log));
+            let held = |log: Log| self.logs.get(&log).map_or(0, LogState::held);
+            link.claims.retain(|log, upto| upto > held(log));
         }
     }
 
@@ -191,10 +191,12 @@ impl Broadcast {
     /// When the server links again, it announces everything. An old count then only matters if it
     /// reveals that the disk has lost events.
     pub fn forget_counted(&mut self, server: ServerId, is_on_disk: impl Fn(Log, u64) -> bool) {
-        let Some(disk) = self.disks.get_mut(&server) else { return };
-        disk.retain(|log, upto| !is_on_disk(*log, *upto));
-        if disk.is_empty() {
-            self.disks.remove(&server);
+        let Some(old_counts) = self.disks.remove(&server) else { return };
+        for (log, upto) in old_counts.all().iter().filter(|(log, upto)| !is_on_disk(**log, **upto))
+        {
+            let counts =
+                self.disks.entry(server).or_insert_with(|| super::DiskCounts::new(&self.durable));
+            counts.set(*log, *upto, &self.durable);
         }
     }
 

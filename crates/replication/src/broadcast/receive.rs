@@ -290,6 +290,7 @@ impl Broadcast {
         }
 
         state.forked = true;
+        self.forked.insert(log);
 
         // Drop the buffered events, and stop requesting the missing ones.
         self.buffers_bytes -= state.buffer_bytes;

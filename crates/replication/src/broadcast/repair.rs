@@ -14,6 +14,9 @@
 //! Retries continue as long as any linked peer claims the events. A slow link that is still
 //! delivering is left to finish.
 //!
+//! A new server may lack thousands of logs. Only a few hundred are requested at a time, and the
+//! others wait in the *backlog*.
+//!
 //! Of the links to another site, one is the *carrier* of events. The others are *spares*, which are
 //! asked only as a last resort.
 //!
@@ -31,6 +34,10 @@ use super::{Broadcast, Frame, Link, LogState, Now, Time};
 
 /// A `Want` for fewer events than this also asks the peer to push the log from now on.
 const NEAR_EVENTS: u64 = 1000;
+
+/// While this many logs are being repaired, further ones go to the backlog. Otherwise the requests
+/// would time out in the peer's queue, and every tick would have to check thousands of timers.
+const REPAIRS_MAX: usize = 128;
 
 /// How often to reconsider a request that is waiting for a slow link, or for the carrier between
 /// two sites.
@@ -202,6 +209,14 @@ impl Broadcast {
             return;
         }
 
+        // A log that a peer is writing is always requested, because users are waiting for it.
+        let can_wait = !self.waiting.contains(&have.log)
+            && !self.links.values().any(|link| link.is_own(have.log));
+        if self.waiting.len() >= REPAIRS_MAX && can_wait && !bug!(AllLogsRequestedAtOnce) {
+            self.backlog.insert(have.log);
+            return;
+        }
+
         // Merge with earlier announcements: keep the earliest deadline and the highest event.
         let claimed =
             state.repair.claimed.get_or_insert(ClaimedEvents { request_at, upto: have.upto });
@@ -210,9 +225,37 @@ impl Broadcast {
         self.waiting.insert(have.log);
     }
 
+    /// Requests the newest logs of the backlog, as far as there is room.
+    pub(super) fn request_backlog(&mut self, now: Now) {
+        if self.backlog.is_empty() {
+            return;
+        }
+
+        // A log that no peer delivers must not hold up the others for ever.
+        let stalled = self.waiting.iter().filter(|log| self.is_stalled(**log)).count();
+        while self.waiting.len() < REPAIRS_MAX + stalled
+            && let Some(log) = self.backlog.pop_last()
+        {
+            if !self.waiting.contains(&log) && !self.is_forked(log) {
+                self.repair(now, log);
+            }
+        }
+    }
+
+    /// Whether so many requests for a log have failed that the backoff is at its maximum.
+    fn is_stalled(&self, log: Log) -> bool {
+        let pending = self.logs.get(&log).and_then(|state| state.repair.pending);
+        pending.is_some_and(|want| want.backoff >= self.timing.want_retry_max)
+    }
+
     /// Sends a hash of everything on disk, and remembers the vector behind it in case the peer
     /// sends the same hash.
     pub(super) fn send_digest(&mut self, link: LinkId) {
+        if self.compares_ranges(link) {
+            self.send_log_ranges(link);
+            return;
+        }
+
         let digest = self.digest();
         if let Some(link) = self.links.get_mut(&link) {
             link.pending_digest = Some((digest.hash, self.durable.clone()));
@@ -239,7 +282,7 @@ impl Broadcast {
             return;
         };
         for (log, upto) in peer_vector.iter() {
-            sender.raise_has(log, upto);
+            sender.claims.raise(log, upto, &self.durable);
         }
 
         let is_first_announcement = !sender.has_announced;
@@ -266,7 +309,7 @@ impl Broadcast {
     /// Whether a server has announced events on its disk that `vector` doesn't cover.
     fn has_announced_more(&self, server: ServerId, vector: &BTreeMap<Log, u64>) -> bool {
         let Some(announced) = self.disks.get(&server) else { return false };
-        announced.iter().any(|(log, upto)| vector.get(log).is_none_or(|held| held < upto))
+        announced.all().iter().any(|(log, upto)| vector.get(log).is_none_or(|held| held < upto))
     }
 
     /// Records that `link` has sent an event whose predecessor is missing, and schedules a request.
@@ -577,23 +620,16 @@ impl Broadcast {
         self.sum_claimed(|log, upto| self.lacking(log, upto))
     }
 
-    /// Sums `count(log, upto)` over all logs, where `upto` is the most that any linked peer claims
-    /// of the log.
+    /// Sums `count(log, upto)` over the logs in which a linked peer is ahead of this disk, where
+    /// `upto` is the most that any of them claims.
     pub(super) fn sum_claimed(&self, count: impl Fn(Log, u64) -> u64) -> u64 {
-        let mut furthest: BTreeMap<Log, u64> = BTreeMap::new();
-        for link in self.links.values() {
-            for (log, upto) in &link.has {
-                let highest = furthest.entry(*log).or_insert(0);
-                *highest = (*highest).max(*upto);
-            }
-        }
-
-        furthest.iter().map(|(log, upto)| count(*log, *upto)).fold(0, u64::saturating_add)
+        let furthest = self.claimed_where(|_| true);
+        furthest.iter().map(|(log, upto)| count(log, upto)).fold(0, u64::saturating_add)
     }
 
     /// The [lag](Self::lag), counting only what one link's peer claims.
     pub fn behind(&self, link: LinkId) -> u64 {
-        let lags = self.held_by(link).map(|(log, upto)| self.lag_of(log, upto));
+        let lags = self.ahead_on(link).map(|(log, upto)| self.lag_of(log, upto));
         lags.fold(0, u64::saturating_add)
     }
 

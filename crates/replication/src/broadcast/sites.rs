@@ -126,7 +126,7 @@ impl Broadcast {
         }
     }
 
-    /// The events that the linked servers of this site claim, except in forked logs.
+    /// What the linked servers of this site claim beyond this disk, except in forked logs.
     #[doc(hidden)]
     pub fn claimed_locally(&self) -> Vector {
         self.claimed_where(|link| !link.is_remote())
@@ -148,7 +148,8 @@ impl Broadcast {
 
         let has_peers = peer_disks.peek().is_some();
         has_peers
-            && peer_disks.all(|disk| disk.iter().any(|(log, upto)| self.is_behind_in(*log, *upto)))
+            && peer_disks
+                .all(|disk| disk.all().iter().any(|(log, upto)| self.is_behind_in(*log, *upto)))
     }
 
     /// Whether this disk has fewer than `upto` events of a log. Imports and forked logs don't
@@ -157,8 +158,8 @@ impl Broadcast {
         self.durable.upto(log) < upto && !log.origin.is_import() && !self.is_forked(log)
     }
 
-    /// The events that the linked servers which this server relies on claim, except in forked logs.
-    /// It relies on the servers of its own site, those of the main site, and the voters.
+    /// What the linked servers that this server relies on claim beyond this disk, except in forked
+    /// logs. It relies on the servers of its own site, those of the main site, and the voters.
     #[doc(hidden)]
     pub fn claimed_by_relied(&self) -> Vector {
         self.claimed_where(|link| self.members.relies_on(&link.peer.slot))
@@ -171,9 +172,11 @@ impl Broadcast {
         if !self.members.has_sites() || bug!(SiteBacklogBlocks) {
             return self.lag();
         }
-        self.sum_claimed(|log, upto| {
-            if self.is_written_by_local_peer(log) { self.lag_of(log, upto) } else { 0 }
-        })
+
+        // The backlog of another site can have thousands of logs, and stay for hours.
+        let local_peers = self.links.values().filter(|link| !link.is_remote());
+        let logs = local_peers.map(|link| Log::of(link.peer.origin));
+        logs.map(|log| self.lag_of(log, self.furthest_claimed(log))).fold(0, u64::saturating_add)
     }
 
     /// Whether a linked server of this site writes the log.
@@ -188,7 +191,7 @@ impl Broadcast {
             !self.members.has_sites() || log == self.own || self.is_written_by_local_peer(log)
         };
         links
-            .flat_map(|link| self.held_by(link))
+            .flat_map(|link| self.ahead_on(link))
             .filter(|(log, upto)| self.lag_of(*log, *upto) > 0 && is_of_this_site(*log))
             .collect()
     }

@@ -21,7 +21,7 @@ use crate::store::{Batch, Entry, RetentionCutoffs};
 /// several times its size in memory, and applying it afterwards blocks all requests.
 const BATCH_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// Beyond this many queued disk counts, only the newest for each disk and log is kept.
+/// After every this many queued disk counts, only the newest for each disk and log is kept.
 const DISK_COUNTS_MAX: usize = 4096;
 
 /// The batch that is being written, and the next one.
@@ -29,6 +29,8 @@ const DISK_COUNTS_MAX: usize = 4096;
 pub(super) struct WriteQueue {
     /// What the next batch writes.
     pub(super) next: Batch,
+    /// How many disk counts were left in `next` when the outdated ones were last removed.
+    distinct_counts: usize,
     /// The total size of the events in `next` and `in_flight`.
     pub(super) bytes: usize,
     /// The batch that is being written: the token by which the disk will report it, the batch
@@ -54,8 +56,9 @@ impl WriteQueue {
     /// log needs to be stored.
     pub(super) fn count_disk(&mut self, server: ServerId, log: Log, upto: u64) {
         self.next.disks.push((server, log, upto));
-        if self.next.disks.len() > DISK_COUNTS_MAX {
+        if self.next.disks.len() > self.distinct_counts + DISK_COUNTS_MAX {
             keep_newest(&mut self.next.disks);
+            self.distinct_counts = self.next.disks.len();
         }
     }
 
@@ -89,6 +92,8 @@ impl WriteQueue {
     /// Takes the next batch. The events beyond [`BATCH_BYTES_MAX`] stay in the queue.
     fn take_batch(&mut self) -> Batch {
         let mut batch = std::mem::take(&mut self.next);
+        self.distinct_counts = 0;
+
         let first_chunk = chunks(&batch.entries, BATCH_BYTES_MAX).next().unwrap_or_default();
         let fitting_count = first_chunk.len();
         self.next.entries = batch.entries.split_off(fitting_count);

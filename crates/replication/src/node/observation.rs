@@ -174,7 +174,7 @@ impl Node {
             is_link_expected: members.links_with(&server.name),
             away_since_ms: if is_absence_normal { self.away_since_ms(&server.name) } else { None },
             traffic: self.link_records.traffic.get(&server.name).copied().unwrap_or_default(),
-            to_send: self.broadcast.missing_on(&server.name, self.broadcast.durable()),
+            to_send: self.broadcast.unsent_to(&server.name),
             to_receive: link.map_or(0, |link| self.broadcast.behind(link)),
         }
     }

@@ -161,8 +161,8 @@ impl RetentionState {
     }
 }
 
-/// The events that each linked server holds, if it has announced them all. Import logs are left
-/// out, and so are forked logs, which can't be copied.
+/// What each linked server holds beyond this disk, if it has announced everything. Import logs are
+/// left out, and so are forked logs, which can't be copied.
 fn events_of_linked_servers(node: &Node) -> BTreeMap<ServerName, Vector> {
     let broadcast = &node.broadcast;
     let mut by_server = BTreeMap::new();
@@ -170,7 +170,7 @@ fn events_of_linked_servers(node: &Node) -> BTreeMap<ServerName, Vector> {
         if broadcast.has_announced(*link) {
             let server_name = peer.slot.clone();
             let events: Vector =
-                broadcast.held_by(*link).filter(|(log, _)| !broadcast.is_forked(*log)).collect();
+                broadcast.ahead_on(*link).filter(|(log, _)| !broadcast.is_forked(*log)).collect();
             by_server.insert(server_name, events.without_imports());
         }
     }

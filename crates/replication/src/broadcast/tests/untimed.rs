@@ -169,7 +169,7 @@ fn source_of_held_events_does_not_distinguish_states() {
     for restarts in [Restarts::Maybe, Restarts::Never] {
         let known = forgotten(&by(2, 3), restarts);
         assert_eq!(known, forgotten(&by(3, 2), restarts));
-        assert!(known.links.values().all(|link| link.has.iter().next().is_none()), "it is here");
+        assert!(known.links.values().all(|link| link.claims.all().next().is_none()), "it is here");
     }
     let mut claimed = by(2, 3);
     take(&mut claimed, &[(3, have(&[(4, 2)]))]);
