@@ -109,6 +109,8 @@ pub struct FjallStore {
     shared: SharedTables,
     /// The head of each log, as of the last successful commit.
     heads: BTreeMap<Log, LoadedLog>,
+    /// The total length of those logs.
+    event_count: u64,
     /// Publishes the length of each log to tasks that read new events, such as the search indexer.
     durable: watch::Sender<Vector>,
     write_state: WriteState,
@@ -190,7 +192,7 @@ impl FjallStore {
         let (store, high_water_events) = Self::open_unchecked(folder, stagger)?;
 
         // A database with fewer events than its high-water mark has lost some.
-        let events = event_count(&store.heads);
+        let events = store.event_count;
         if let Some(before) = high_water_events
             && before > events
         {
@@ -223,6 +225,7 @@ impl FjallStore {
             stagger,
             shared: Arc::new(RwLock::new(Some(tables))),
             durable: watch::Sender::new(heads.values().map(|head| (head.log, head.upto)).collect()),
+            event_count: event_count(&heads),
             heads,
             write_state: WriteState::Healthy,
             high_water,
@@ -333,6 +336,7 @@ impl FjallStore {
             return Err(StoreError::Corrupt(reason.into()));
         };
 
+        self.event_count = event_count(&stored_heads);
         self.heads = stored_heads;
         *shared = Some(tables);
         self.write_state = WriteState::Healthy;
@@ -397,11 +401,14 @@ impl FjallStore {
             // Wake the watchers only if a log has grown.
             !pending.heads.is_empty()
         });
-        self.heads.extend(pending.heads);
+        for (log, head) in pending.heads {
+            let previous_length = self.heads.insert(log, head).map_or(0, |previous| previous.upto);
+            self.event_count += head.upto.saturating_sub(previous_length);
+        }
         self.has_worker_failed = false;
 
         // The high-water mark is only a cross-check, so a failure to record it can be ignored.
-        let _ = self.high_water.set(event_count(&self.heads));
+        let _ = self.high_water.set(self.event_count);
         Ok(pending.done)
     }
 

@@ -60,11 +60,18 @@ impl Cursor {
 pub(crate) struct Follower {
     store: FjallReader,
     cursor: Cursor,
+    /// The logs that are still to be read, each with the number of its last wanted event.
+    unfinished: Vec<(Log, u64)>,
 }
 
 impl Follower {
-    pub(crate) const fn new(store: FjallReader, cursor: Cursor) -> Self {
-        Self { store, cursor }
+    /// Creates a follower that reads from `cursor` up to `target`.
+    pub(crate) fn new(store: FjallReader, cursor: Cursor, target: &Vector) -> Self {
+        let mut unfinished: Vec<(Log, u64)> = target.beyond(&cursor.vector()).collect();
+
+        // Logs are taken from the end, and the oldest is read first.
+        unfinished.reverse();
+        Self { store, cursor, unfinished }
     }
 
     /// The position after the events returned so far.
@@ -72,22 +79,20 @@ impl Follower {
         &self.cursor
     }
 
-    /// Returns the next few events of one log, and advances the cursor past them. `target` says how
-    /// far to read each log, and the result is empty once the cursor has reached it. This blocks on
-    /// the disk.
-    pub(crate) fn read(&mut self, target: &Vector) -> Result<Vec<Entry>, StoreError> {
-        let next_seq = |log: &Log| self.cursor.logs.get(log).map_or(1, |(upto, _)| upto + 1);
-        let unfinished_log = target.iter().find(|(log, upto)| next_seq(log) <= *upto);
-        let Some((log, upto)) = unfinished_log else {
-            return Ok(Vec::new());
-        };
+    /// Returns the next few events of one log, and advances the cursor past them. The result is
+    /// empty once the cursor has reached the target. This blocks on the disk.
+    pub(crate) fn read(&mut self) -> Result<Vec<Entry>, StoreError> {
+        let Some((log, upto)) = self.unfinished.last().copied() else { return Ok(Vec::new()) };
 
-        let from = next_seq(&log);
+        let from = self.cursor.logs.get(&log).map_or(1, |(last_read, _)| last_read + 1);
         let entries =
             self.store.with_view(|snapshot| snapshot.events(log, from, upto, READ_BYTES))?;
         let missing = || StoreError::Corrupt(format!("event {from} of log {log} is missing"));
         let last = entries.last().ok_or_else(missing)?;
         self.cursor.logs.insert(log, (last.event.seq, last.chain));
+        if last.event.seq >= upto {
+            self.unfinished.pop();
+        }
         Ok(entries)
     }
 }

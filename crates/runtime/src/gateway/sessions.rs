@@ -39,7 +39,7 @@ use crate::transport::encode::encode;
 use crate::transport::send_queue::{EncodedFrame, Queued, SendQueue};
 use crate::transport::session_queue::SessionQueue;
 
-/// The maximum size of an attach. Its cursor has an entry for each of up to 20,000 logs.
+/// The maximum size of an attach. Its cursor has an entry for each of up to 24,000 logs.
 const ATTACH_BYTES_MAX: usize = 512 << 10;
 /// The maximum number of clients that send a large attach at once, which is 128 MiB in total.
 const LARGE_ATTACHES_MAX: usize = 256;

@@ -104,11 +104,11 @@ impl Snapshot {
             return Ok(None);
         }
 
-        let mut follower = Follower::new(store.clone(), self.cursor.clone());
+        let mut follower = Follower::new(store.clone(), self.cursor.clone(), &query.within);
         let mut candidates = Candidates::default();
         let mut bytes_read = 0;
         while bytes_read <= UNINDEXED_BYTES_MAX {
-            let entries = follower.read(&query.within)?;
+            let entries = follower.read()?;
             if entries.is_empty() {
                 return Ok(Some(candidates));
             }

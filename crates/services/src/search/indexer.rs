@@ -296,11 +296,11 @@ impl Indexer {
         start: Cursor,
         target: &Vector,
     ) -> Result<Cursor, IndexError> {
-        let mut follower = Follower::new(self.store.clone(), start);
+        let mut follower = Follower::new(self.store.clone(), start, target);
         let mut bytes_read = 0;
         while bytes_read < COMMIT_BYTES {
             // `guarded` turns a panic of a damaged database into an error.
-            let entries = store::guarded("indexing", || follower.read(target))?;
+            let entries = store::guarded("indexing", || follower.read())?;
             if entries.is_empty() {
                 break;
             }
@@ -449,5 +449,5 @@ impl Load {
 
 /// The number of events that a vector covers, over all logs.
 fn total_events(vector: &Vector) -> u64 {
-    vector.ahead_of(&Vector::new())
+    vector.iter().fold(0, |total, (_, upto)| total.saturating_add(upto))
 }
