@@ -50,6 +50,10 @@ pub(crate) struct Replay {
     /// The events that the connection has handled. It can also cover events in gaps, so it is only
     /// saved as a cursor while there are no gaps.
     handled: Vector,
+    /// The part of `handled` that the servers have stored as the device's cursor.
+    saved: Vector,
+    /// Whether the user has been told that the server did not store a cursor.
+    is_rejection_reported: bool,
     /// The gap of each conversation that has one.
     gaps: BTreeMap<RoomId, OpenGap>,
     /// The gap that was just filled, while the items that arrived meanwhile are being handled.
@@ -117,6 +121,11 @@ impl Replay {
     pub(super) fn advance(&mut self, cursor: &Vector) {
         self.handled.join(cursor);
         self.is_handled_exact = true;
+    }
+
+    /// The logs in which `cursor` is ahead of the stored one. The server adds them to that.
+    fn unsaved_part(&self, cursor: &Vector) -> Vector {
+        cursor.beyond(&self.saved).collect()
     }
 
     /// Records a gap that the server has reported. If the conversation has a gap already, the two
@@ -202,7 +211,7 @@ impl<H: Host> Connection<H> {
         if !replay.is_sent_away || !replay.is_handled_exact || replay.has_gaps() {
             return Ok(());
         }
-        let cursor = replay.handled.clone();
+        let cursor = replay.unsaved_part(&replay.handled);
         replay.is_finished = true;
         replay.pinged_at = self.host.elapsed();
 
@@ -254,10 +263,25 @@ impl<H: Host> Connection<H> {
         let (Some(device), Some(cursor)) = (self.messages.replay.device.clone(), cursor) else {
             return Ok(());
         };
-        match self.change(&SaveCursor { device, cursor }).await {
-            // After a rejection the older cursor remains, which only makes more messages repeat.
-            Ok(_) | Err(Error::Rejected(_)) => Ok(()),
-            Err(error) => Err(error),
+
+        let unsaved = self.messages.replay.unsaved_part(&cursor);
+        match self.change(&SaveCursor { device, cursor: unsaved }).await {
+            Ok(_) => self.messages.replay.saved = cursor,
+            Err(Error::Rejected(rejection)) => self.on_cursor_rejected(&rejection.reason),
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+
+    /// Makes the next `PING` try again to save the cursor. The first time, this also tells the user.
+    fn on_cursor_rejected(&mut self, reason: &str) {
+        let replay = &mut self.messages.replay;
+        replay.has_new_posts = true;
+
+        let was_reported = std::mem::replace(&mut replay.is_rejection_reported, true);
+        if !was_reported {
+            let text = format!("Your next login may repeat some messages: {reason}");
+            self.send_gap_notice(None, &text);
         }
     }
 

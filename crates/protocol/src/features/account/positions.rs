@@ -29,6 +29,7 @@ pub struct GetCursor;
 /// A vector of the events that a device needs no replay of. Each message that it covers was sent
 /// before this update, was reported as a gap, or was received by an earlier session of the device.
 /// It is the response to `GetCursor`, and is also sent before a replay, to say where that starts.
+/// It adds to the session's earlier cursors, and may leave out the logs that haven't grown.
 #[update(59)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cursor(pub Vector);

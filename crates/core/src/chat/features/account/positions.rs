@@ -52,6 +52,11 @@ impl FeatureHandler for SaveCursor {
         vec![TextField::name(&self.device)]
     }
 
+    // A device's first cursor names every log of the cluster. Only a short form is stored.
+    fn has_bounded_list(&self) -> bool {
+        true
+    }
+
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_gateway()?;
         let key = PositionKey::cursor(context.account(), &self.device);

@@ -31,6 +31,11 @@ use crate::types::vector::Vector;
 
 /// How many of the newest logs are never left out of a stored cursor.
 const NAMED_LOGS: usize = 64;
+/// How many logs a stored cursor may come to list while some server is away. After that many
+/// restarts of the others, the absent server's messages may be missing from a replay.
+const LISTED_WHILE_AWAY_MAX: usize = 512;
+/// The most logs that a stored cursor lists, so that it fits in an event.
+const LISTED_MAX: usize = 640;
 
 /// What an attaching gateway session catches up on.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -99,14 +104,20 @@ pub(crate) fn blocked_users(chat: &Chat, account: AccountId) -> Settings {
     settings
 }
 
-/// The cursor of everything that a session has been sent. Returns `None` if the session has ended,
-/// or if entries were dropped from its full queue and it has not been told of that gap yet.
+/// The events that a session has been sent, leaving out the logs that haven't grown since the
+/// previous call. Returns `None` if the session has ended, or if entries were dropped from its full
+/// queue and it has not been told of that gap yet.
 pub(crate) fn delivered(chat: &mut Chat, node: &Node, id: SessionId) -> Option<Vector> {
-    let session = chat.sessions.all.get(&id)?;
+    let session = chat.sessions.all.get_mut(&id)?;
     if !session.pending.gapped.is_empty() {
         return None;
     }
-    Some(chat.withheld.shown(node.broadcast.durable()).without_imports())
+
+    let shown = chat.withheld.shown(node.broadcast.durable());
+    let reported = &mut session.gateway.as_mut()?.reported_cursor;
+    let grown = shown.beyond(reported).filter(|(log, _)| !log.origin.is_import()).collect();
+    reported.clone_from(&shown);
+    Some(grown)
 }
 
 /// Sends a gateway session its cursor before this server, which has withdrawn, sends it away. The
@@ -119,17 +130,10 @@ pub(crate) fn send_final_cursor(chat: &mut Chat, node: &mut Node, id: SessionId)
     }
 }
 
-/// Reads a device's cursor, and restores the logs that [`compact`] left out. Returns `None` if the
-/// device has no cursor.
+/// Reads a device's cursor. Returns `None` if the device has none.
 fn load_cursor(chat: &Chat, node: &Node, key: PositionKey) -> Option<Vector> {
-    let Position { events: mut cursor, floor, .. } = chat.positions.get(&chat.state, key)?;
-    for (log, durable_upto) in node.broadcast.durable().iter() {
-        let was_left_out = log.origin < floor && cursor.upto(log) == 0;
-        if was_left_out {
-            cursor.raise(log, durable_upto);
-        }
-    }
-    Some(cursor)
+    let position = chat.positions.get(&chat.state, key)?;
+    Some(expand(&position, node.broadcast.durable()))
 }
 
 /// Advances a device's cursor to include the events that its client has `confirmed`. Returns
@@ -141,52 +145,74 @@ pub(crate) fn save_cursor(
     key: PositionKey,
     confirmed: &Vector,
 ) -> bool {
-    let mut cursor = load_cursor(chat, node, key).unwrap_or_default();
     let durable = node.broadcast.durable().without_imports();
+    let previous = chat.positions.get(&chat.state, key);
+    let mut cursor = previous.as_ref().map_or_else(Vector::new, |stored| expand(stored, &durable));
 
     // A session can't have been sent more than this server has.
-    for (log, upto) in durable.iter() {
-        cursor.raise(log, upto.min(confirmed.upto(log)));
-    }
+    let sent = confirmed.iter().map(|(log, upto)| (log, upto.min(durable.upto(log))));
+    cursor.join(&sent.collect());
 
     let peer_logs = node.links.values().map(|peer| Log::of(peer.origin));
-    let running: BTreeSet<Log> = peer_logs.chain([node.own_log()]).collect();
-    let (events, floor) = compact(&cursor, &durable, &running);
+    let mut may_grow: BTreeSet<Log> = peer_logs.chain([node.own_log()]).collect();
+    let mut floor = floor_below_newest(&durable);
+
+    // A server that is away may still be writing an old log, or may have begun new ones. Their
+    // messages must be replayed when they arrive, so nothing more is left out until then.
+    if let Some(previous) = &previous
+        && !node.is_fully_synced()
+        && previous.events.len() < LISTED_WHILE_AWAY_MAX
+        && !bug!(CursorCoversAbsentServer)
+    {
+        floor = previous.floor;
+        may_grow.extend(previous.events.iter().map(|(log, _)| log));
+    }
+
+    let mut events = shorten(&cursor, &durable, floor, &may_grow);
+    if events.len() > LISTED_MAX {
+        floor = floor_below_newest(&durable);
+        events = shorten(&cursor, &durable, floor, &may_grow);
+    }
 
     // The new cursor must be later than the previous one, even if that came from a clock that is
     // ahead.
-    let previous = chat.positions.get(&chat.state, key);
     let earliest_ms = previous.map_or(0, |previous| previous.time_ms + 1);
     let time_ms = node.clock.client_time_ms(now).max(earliest_ms);
+    let events = events.newest(LISTED_MAX);
     positions::save(chat, node, now, key, Position { time_ms, events, floor })
 }
 
-/// Shortens a cursor by leaving out the old logs that have ended and that it covers completely.
-/// Returns the shortened cursor and its floor.
-///
-/// `durable` is what this server has on disk. `running` are the logs that can still grow.
-fn compact(cursor: &Vector, durable: &Vector, running: &BTreeSet<Log>) -> (Vector, Origin) {
-    // Logs and origins are ordered by their start time. The floor begins at the oldest of the
-    // `NAMED_LOGS` newest logs. If there are no older logs, it is the lowest possible origin.
+/// The full cursor of a stored position, on a server whose disk has `durable`.
+fn expand(position: &Position, durable: &Vector) -> Vector {
+    let below_floor = durable.iter().take_while(|(log, _)| log.origin < position.floor);
+    let left_out = below_floor.filter(|(log, _)| position.events.upto(*log) == 0);
+
+    // Imported history is never replayed.
+    let imports = durable.iter().filter(|(log, _)| log.origin.is_import());
+    left_out.chain(position.events.iter()).chain(imports).collect()
+}
+
+/// The floor that leaves all but the [`NAMED_LOGS`] newest logs below it. Logs and origins are
+/// ordered by their start time.
+fn floor_below_newest(durable: &Vector) -> Origin {
     let old_count = durable.len().saturating_sub(NAMED_LOGS);
-    let mut floor = match durable.iter().nth(old_count) {
+    match durable.iter().nth(old_count) {
         Some((oldest_named, _)) if old_count > 0 => oldest_named.origin,
         _ => Origin::default(),
-    };
-
-    // A vector can't list a log of which it covers nothing. Below the floor, such a log would count
-    // as covered, so the floor is lowered to it.
-    let known_logs = durable.iter().map(|(log, _)| log).chain(running.iter().copied());
-    for log in known_logs {
-        if cursor.upto(log) == 0 {
-            floor = floor.min(log.origin);
-        }
     }
+}
 
-    let must_be_listed = |(log, upto): &(Log, u64)| {
-        log.origin >= floor || running.contains(log) || *upto != durable.upto(*log)
-    };
-    (cursor.iter().filter(must_be_listed).collect(), floor)
+/// Shortens a cursor by leaving out the logs below `floor` that it covers exactly as far as this
+/// server's disk (`durable`) has them, unless they `may_grow`.
+fn shorten(cursor: &Vector, durable: &Vector, floor: Origin, may_grow: &BTreeSet<Log>) -> Vector {
+    let differing = durable.beyond(cursor).chain(cursor.beyond(durable)).map(|(log, _)| log);
+    let old_logs = differing.chain(may_grow.iter().copied()).filter(|log| log.origin < floor);
+
+    // A vector can't list a log of which it covers nothing. But a log's first event only records
+    // the start of its server, and is never replayed.
+    let old = old_logs.map(|log| (log, cursor.upto(log).max(1)));
+    let new = cursor.iter().filter(|(log, _)| log.origin >= floor);
+    old.chain(new).collect()
 }
 
 #[cfg(test)]
@@ -197,22 +223,21 @@ mod tests {
     fn cursor_omits_only_old_logs_that_ended_and_are_covered() {
         let log = |n| Log::of(Origin::new(n));
         let durable: Vector = (1..=200).map(|n| (log(n), 5)).collect();
+        let floor = floor_below_newest(&durable);
+        assert_eq!(floor, Origin::new(137));
 
-        // A cursor that covers everything, except that it covers log `n` only up to `upto`.
-        let behind = |n: u128, upto| -> Vector {
-            durable
-                .iter()
-                .map(|(other, length)| (other, if other == log(n) { upto } else { length }))
-                .collect()
+        // Log 3 stays because it is running, log 7 because it is only partly covered, and log 9
+        // because it is not covered at all.
+        let covered = |n| match n {
+            7 => 4,
+            9 => 0,
+            _ => 5,
         };
+        let cursor: Vector = (1..=200).map(|n| (log(n), covered(n))).collect();
+        let events = shorten(&cursor, &durable, floor, &[log(3)].into());
+        assert_eq!(events.len(), NAMED_LOGS + 3);
 
-        // Logs 137 to 200 are the newest. Log 3 stays because it is running, and log 7 because it
-        // is only partly covered.
-        let (events, floor) = compact(&behind(7, 4), &durable, &[log(3)].into());
-        assert_eq!((events.len(), floor), (NAMED_LOGS + 2, Origin::new(137)));
-        assert_eq!([3, 7, 8].map(|n| events.upto(log(n))), [5, 4, 0]);
-
-        // A log of which nothing is covered lowers the floor.
-        assert_eq!(compact(&behind(7, 0), &durable, &BTreeSet::new()).1, Origin::new(7));
+        let expanded = expand(&Position { time_ms: 0, events, floor }, &durable);
+        assert_eq!([3, 7, 8, 9, 200].map(|n| expanded.upto(log(n))), [5, 4, 5, 1, 5]);
     }
 }

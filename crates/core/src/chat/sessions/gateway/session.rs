@@ -23,6 +23,7 @@ use crate::chat::state::Refusal;
 use crate::io::Output;
 use crate::types::id::{RoomId, SessionId};
 use crate::types::strings::name::fold;
+use crate::types::vector::Vector;
 use crate::wire::session::ErrorReason;
 
 /// The state that a gateway session has in addition to that of an ordinary [`Session`].
@@ -32,6 +33,8 @@ pub(crate) struct GatewaySession {
     pub(crate) device: String,
     /// Whether the client fetches missed messages itself, so that none are replayed.
     pub(crate) fetches_history: bool,
+    /// The events that the session is known to have been sent, as of its last cursor.
+    pub(super) reported_cursor: Vector,
     /// The user's profile, until the attach publishes it.
     unpublished_profile: Option<Profile>,
     /// The case-folded nicknames whose holders the session is told about.
@@ -184,6 +187,7 @@ impl RequestContext<'_> {
                 is_waiting: false,
                 is_synchronized: false,
                 has_quit: false,
+                reported_cursor: Vector::new(),
                 rooms_to_rejoin: Vec::new(),
             }));
         }
