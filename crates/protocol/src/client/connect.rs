@@ -25,7 +25,7 @@ use crate::features::account::delete::DeleteAccount;
 use crate::features::invite::UseInvitation;
 use crate::features::room::naming::DELETED_REASON;
 use crate::text;
-use crate::types::id::AccountId;
+use crate::types::id::{AccountId, Log};
 use crate::types::time::Time;
 use crate::wire::session::{
     Attach, CLIENT_MINOR, ClosedWhy, Code, ErrorReason, IDS_SINCE, Plain, Request, RoomClosed,
@@ -37,6 +37,9 @@ const SLOW_ATTACH_FACTOR: u32 = 5;
 /// The longest attach timeout that a slow dial can cause. The link may well be fast, and the dial
 /// slow only because its server was starting.
 const SLOW_ATTACH_MAX: Duration = Duration::from_secs(8);
+/// The most logs in an attach's cursor, which must fit in 512 KiB. Beyond that, the server takes the
+/// oldest logs for missed, and the client refetches its rooms at each attach.
+const CURSOR_LOGS_MAX: usize = 24_000;
 /// After an attach, pending requests get at least this many of the link's response times.
 const RESPONSE_TIMES_PER_REQUEST: u32 = 30;
 /// A time by which every deadline has passed.
@@ -173,7 +176,7 @@ impl Client {
             minor: CLIENT_MINOR,
             token: self.token.clone(),
             nick: self.nick.clone(),
-            cursor: self.cursor.clone(),
+            cursor: self.cursor.newest(CURSOR_LOGS_MAX),
             rooms: self.rooms.opened(),
             direct: self.config.direct,
         }
@@ -324,6 +327,9 @@ impl Client {
         // response time.
         let server = welcome.server.clone();
         let mut session = Session::new(now, conn, addr.clone(), server, welcome.minor);
+        let is_stale = |log: Log| welcome.stale.iter().any(|(origin, _)| *origin == log.origin);
+        session.unconfirmed =
+            self.cursor.beyond(&self.base).filter(|(log, _)| !is_stale(*log)).collect();
         session.attach_time = dial_time.min(since_connected);
         let request_timeout =
             (session.attach_time * RESPONSE_TIMES_PER_REQUEST).min(PROGRESS_LIMIT);

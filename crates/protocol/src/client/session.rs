@@ -29,6 +29,7 @@ use crate::types::event::Msg;
 use crate::types::id::{RequestId, ServerName};
 use crate::types::round_trip::RoundTrip;
 use crate::types::time::Time;
+use crate::types::vector::Vector;
 use crate::wire::session::{
     ClosedWhy, Item, Moving, Plain, Pong, RawUpdate, Request, RoomClosed, TokenBytes,
 };
@@ -93,6 +94,9 @@ pub(super) struct Session {
     /// The grace that has accumulated since the last item.
     grace: Duration,
     pub(super) stream: StreamPhase,
+    /// The part of the attach's cursor that the server has, but that no token had confirmed. The
+    /// first token confirms it without naming it.
+    pub(super) unconfirmed: Vector,
     /// The ID of the request that ends the session, and the deadline for its response. `None`
     /// unless the client is detaching.
     pub(super) detach: Option<(RequestId, Time)>,
@@ -128,6 +132,7 @@ impl Session {
             acked_at: now,
             grace: Duration::ZERO,
             stream: StreamPhase::Replay,
+            unconfirmed: Vector::new(),
             detach: None,
             newest_ping: None,
             pinged_at: now,
@@ -496,14 +501,17 @@ impl Client {
     fn on_token(&mut self, token: TokenBytes) {
         self.token = token.token;
         let Phase::Attached(session) = &mut self.phase else { return };
+        let mut confirmed = token.vector;
+        confirmed.join(&std::mem::take(&mut session.unconfirmed));
+
         if self.rereads.is_empty() {
             session.stream = StreamPhase::Live;
             // `base` is the part of the cursor that tokens have confirmed.
-            self.base.join(&token.vector);
-            self.cursor.join(&token.vector);
+            self.base.join(&confirmed);
+            self.cursor.join(&confirmed);
             self.rooms.covered();
         } else {
-            self.rereads.hold(token.vector);
+            self.rereads.hold(confirmed);
         }
     }
 

@@ -71,3 +71,5 @@ pub const EXTENSIONS_SINCE: u16 = 7;
 /// The first minor version in which a server reports whether it has a majority, and in which
 /// clients take unreplicated restrictions along to their next server.
 pub const MAJORITY_SINCE: u16 = 8;
+/// The first minor version whose first token may leave out what the attach's cursor covers.
+pub const SHORT_TOKENS_SINCE: u16 = 8;

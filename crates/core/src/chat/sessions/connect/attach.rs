@@ -210,17 +210,12 @@ fn validate_attach(attach: &Attach) -> Result<(), Text> {
 /// Copies a client's vector, but only the first [`UNKNOWN_LOGS_MAX`] of the logs that this server
 /// does not know.
 fn limit_unknown_logs(node: &Node, vector: &Vector) -> Vector {
-    let mut unknown_logs = 0;
-    vector
-        .iter()
-        .filter(|(log, _)| {
-            if node.broadcast.knows(*log) {
-                return true;
-            }
-            unknown_logs += 1;
-            unknown_logs <= UNKNOWN_LOGS_MAX
-        })
-        .collect()
+    let not_on_disk = vector.beyond(node.broadcast.durable());
+    let mut unknown_logs = not_on_disk.filter(|(log, _)| !node.broadcast.knows(*log));
+    let Some((first_ignored, _)) = unknown_logs.nth(UNKNOWN_LOGS_MAX) else {
+        return vector.clone();
+    };
+    vector.iter().filter(|(log, _)| *log < first_ignored || node.broadcast.knows(*log)).collect()
 }
 
 impl Chat {

@@ -51,17 +51,18 @@ impl Chat {
         // If entries were dropped from the session's full queue, the client's cursor must not
         // advance past them before it has been told.
         let has_unreported_gap = !session.pending.gapped.is_empty();
-        let is_unchanged = *announced == shown;
+        let is_unchanged = session.causal.has_token && announced.covers_all(&shown);
         if !session.is_live() || has_unreported_gap || is_unchanged || session.is_visitor() {
             return;
         }
 
         // The client needs only the logs that have changed since its previous token.
         let changed_logs: Vector =
-            shown.iter().filter(|(log, upto)| announced.upto(*log) != *upto).collect();
+            if session.keeps_cursor() { shown.beyond(announced).collect() } else { Vector::new() };
         let token = session.token(node, not_everywhere.clone());
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.causal.token_vector = shown;
+            session.causal.has_token = true;
         }
         self.deliver_answer(
             node,
@@ -101,6 +102,13 @@ impl Chat {
 }
 
 impl Session {
+    /// Whether the client advances a cursor by the vectors in its tokens. The servers keep the
+    /// cursor of a gateway's client, and a single request to the HTTP API needs none.
+    fn keeps_cursor(&self) -> bool {
+        let is_single_api_request = self.is_api() && !self.client.direct;
+        !self.is_gateway() && !is_single_api_request
+    }
+
     /// Builds this session's token, with [`seal`]. Returns no bytes for a session that gets no
     /// token: that of an API client, or of a visitor, who has no stored account.
     pub(crate) fn token(&self, node: &Node, required_events: Vector) -> Vec<u8> {

@@ -25,7 +25,8 @@ use crate::types::id::{AccountId, Origin, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
 use crate::types::vector::Vector;
 use crate::wire::session::{
-    CLIENT_MINOR, ClosedWhy, Item, Opened, OpenedRoom, REMOVALS_SINCE, RoomClosed, Welcome,
+    CLIENT_MINOR, ClosedWhy, Item, Opened, OpenedRoom, REMOVALS_SINCE, RoomClosed,
+    SHORT_TOKENS_SINCE, Welcome,
 };
 
 /// What a name resolves to for an external member, if its room is hidden from them or doesn't
@@ -41,18 +42,13 @@ struct ReopenedRooms {
 /// Lists the logs in which the client has seen more (`need`) than is on this server's disk
 /// (`durable`). Each is given by its origin and the number of missing events.
 fn stale_logs(node: &Node, durable: &Vector, need: &Vector) -> Vec<(Origin, u64)> {
-    let mut stale = Vec::new();
-    for (log, upto) in need.iter() {
-        let missing = upto.saturating_sub(durable.upto(log));
-        if missing > 0 {
-            stale.push((log.origin, missing));
-        } else if node.broadcast.is_forked(log) {
-            // A forked log has two different versions, and the client may have seen the other one.
-            // So it is reported as missing at least one event.
-            stale.push((log.origin, 1));
-        }
-    }
-    stale
+    let lacking = need.beyond(durable).map(|(log, upto)| (log, upto - durable.upto(log)));
+
+    // A forked log has two different versions, and the client may have seen the other one. So it is
+    // reported as missing at least one event.
+    let forked = node.broadcast.forked_logs().into_iter().filter(|log| need.upto(*log) > 0);
+    let missing_per_log: Vector = lacking.chain(forked.map(|log| (log, 1))).collect();
+    missing_per_log.iter().map(|(log, missing)| (log.origin, missing)).collect()
 }
 
 impl Chat {
@@ -79,7 +75,7 @@ impl Chat {
 
         let nick = self.nick_of(account);
         let stale = stale_logs(node, &durable, &need);
-        let lacked = need.iter().filter(|(log, upto)| durable.upto(*log) < *upto).collect();
+        let lacked = need.beyond(&durable).collect();
         let clock_ms = node.clock.client_time_ms(now);
 
         // An event stream of the HTTP API lists no rooms, and gets all of its account's instead.
@@ -109,7 +105,14 @@ impl Chat {
             session.causal.lacked = lacked;
             session.causal.welcomed_ms = clock_ms;
             // The welcome doesn't advance the client's cursor. The token after the catch-up does.
-            session.causal.token_vector = Arc::default();
+            // An older client expects that token to confirm even what its cursor has already.
+            let known = if attach.minor >= SHORT_TOKENS_SINCE {
+                attach.cursor.clone()
+            } else {
+                Vector::new()
+            };
+            session.causal.token_vector = Arc::new(known);
+            session.causal.has_token = false;
         }
 
         self.deliver_welcome(node, id, welcome, nick_intent);

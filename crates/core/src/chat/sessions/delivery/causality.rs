@@ -28,8 +28,11 @@ pub(crate) struct CausalPast {
     /// The events that the client had seen elsewhere, in those logs in which this server was still
     /// behind when it sent the welcome.
     pub(crate) lacked: Vector,
-    /// How far the tokens that followed the welcome have told the client to advance its cursor.
+    /// The events that tokens need not name, because the client's cursor is known to cover them.
     pub(crate) token_vector: Arc<Vector>,
+    /// Whether a token has followed the welcome. The first one tells the client that it has caught
+    /// up.
+    pub(crate) has_token: bool,
     /// The cluster time that the session's welcome reported, in Unix milliseconds.
     pub(crate) welcomed_ms: u64,
 }
