@@ -7,6 +7,7 @@
 //! in a [`Browser`]. Nothing here sleeps for a fixed time: [`eventually`] waits for a condition,
 //! with a timeout that only a failure reaches.
 
+mod aged;
 mod attachments;
 mod browser;
 mod client;
@@ -31,8 +32,10 @@ mod terminal;
 pub mod volumes;
 mod wait;
 
+pub use aged::age;
 pub use attachments::{random_file, same_bytes};
 pub use browser::{Browser, Page};
+pub use chatty_core::kit::OldLogs;
 pub use client::{CommandResult, StreamSender, Tail, TestUser, key, text, texts};
 pub use cluster::{TestCluster, processes_of, programs, repository, run_script};
 pub use docs::{CodeBlock, code_blocks};

@@ -1,6 +1,7 @@
 //! Helpers for tests and simulations.
 
 mod disk;
+mod old_logs;
 
 pub use chatty_protocol::kit::*;
 use chatty_protocol::types::event::Retention;
@@ -15,6 +16,7 @@ use crate::io::{DiskHealth, PasswordDone, PasswordWork, Peer};
 use crate::store::{Batch, Committed, Entry, Outcome};
 
 pub use disk::{Disk, InterceptedDisk};
+pub use old_logs::OldLogs;
 
 fn addr(n: u8) -> String {
     format!("s{n}:1")
