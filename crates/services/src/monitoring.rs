@@ -265,6 +265,7 @@ impl Monitor {
 
         let paging = self.inbox.request(|replica, now| replica.paging_health(now)).await;
         let recent_faults = self.inbox.request(|replica, _| replica.recent_faults()).await;
+        let logs = self.inbox.request(|replica, _| replica.durable().len()).await;
         let backups = self.backups.borrow().clone();
 
         let mut findings = Findings::default();
@@ -292,6 +293,7 @@ impl Monitor {
             web_certificate: web_certificate(),
             settings: self.configured_settings.overridden_by(&cluster_settings),
             files_limit: cluster_settings.number(FILES).unwrap_or(FILES_MAX),
+            logs: logs.unwrap_or_default(),
             search_index_lag: self.search.lag(),
             paging: paging.unwrap_or_default(),
             are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),

@@ -188,6 +188,9 @@ codes! {
     /// **Warning.** A server that is away ran an older version when it was last linked.
     /// - What to do: Upgrade it when you can.
     SiteOutdated = "site_outdated",
+    /// **Warning.** The cluster has over 20,000 [logs](../operate/troubleshooting.md#too-many-logs). Each restart of a server can add one.
+    /// - What to do: Find the server that restarts so often, and fix the cause.
+    ManyLogs = "many_logs",
     /// A new server hasn't finished joining.
     /// - Reported after: 30 min; 2 min if it is unreachable
     /// - What to do: Run `chatty-server join` on it again, or remove it.
@@ -219,6 +222,7 @@ impl Code {
                 | Self::BackupsNotRotated
                 | Self::NoBackups
                 | Self::SiteOutdated
+                | Self::ManyLogs
         )
     }
 

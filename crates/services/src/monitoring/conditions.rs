@@ -60,6 +60,9 @@ const MIB: u64 = 1024 * 1024;
 const DAY_MS: u64 = 86_400_000;
 /// A server's certificate is reported this long before it expires.
 const RENEWAL_MS: u64 = 30 * DAY_MS;
+/// A cluster with more logs than this gets a warning. It is well below the number at which clients
+/// can't reconnect. The description of [`Code::ManyLogs`] and the manual repeat the figure.
+const MANY_LOGS: usize = 20_000;
 
 /// Something that is wrong now.
 #[derive(Debug)]
@@ -100,6 +103,7 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.theft(host);
     search.addresses(host);
     search.limits(host);
+    search.logs(host);
     search.other_clusters(host);
     search.roster_changes();
     search.settings(host.settings);
@@ -355,6 +359,20 @@ impl<'a> Search<'a> {
             let action = "Raise that limit, or delete what is not needed. Change a setting with \
                           `chatty-server config set`.";
             self.add(Code::LimitNear, summary, action);
+        }
+    }
+
+    fn logs(&mut self, host: &Host) {
+        if host.logs > MANY_LOGS {
+            let summary = format!(
+                "The cluster has over {MANY_LOGS} logs, and each restart of a server can add one. \
+                 With many more, clients can't reconnect."
+            );
+            let action = "Find the server that restarts so often, and fix the cause. Logs are never \
+                          removed, so if they keep growing, export the chat and import it into a \
+                          new cluster.";
+            let first_server = self.first_server();
+            self.add(Code::ManyLogs, summary, action).about(first_server);
         }
     }
 

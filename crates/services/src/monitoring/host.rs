@@ -37,6 +37,8 @@ pub(super) struct Host {
     pub(super) settings: Settings,
     /// The most attachments that the cluster may hold, which is the setting `limits.files`.
     pub(super) files_limit: usize,
+    /// The number of logs on this server's disk.
+    pub(super) logs: usize,
     /// The number of events that the search index lacks, or `None` if the index is turned off.
     pub(super) search_index_lag: Option<u64>,
     /// What is wrong with paging, which notifies whoever is on call of an alert.

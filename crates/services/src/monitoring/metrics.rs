@@ -43,6 +43,8 @@ pub(super) struct Scrape {
     sessions: usize,
     /// The number of messages on this server's disk.
     messages: u64,
+    /// The number of logs on this server's disk.
+    logs: usize,
 }
 
 impl Scrape {
@@ -52,6 +54,7 @@ impl Scrape {
             is_healthy: replica.problems().is_empty(),
             sessions: replica.attached_clients(),
             messages: replica.stored_messages(),
+            logs: replica.durable().len(),
         }
     }
 }
@@ -241,6 +244,9 @@ impl Metrics {
         self.registry.register("call_slow_links", help, calls.slow_links);
 
         self.gauge("stored_messages", "Messages on this server's disk", scrape.messages);
+        let help =
+            "Logs on this server's disk. Each restart of a server, and each import, can add one";
+        self.gauge("logs", help, scrape.logs as u64);
         self.registry.register("messages_accepted", "Messages that clients sent here", accepted);
         self.registry.register(
             "messages_written",

@@ -188,7 +188,8 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
 ];
 
 /// These concern the whole chat, so they name no server.
-const PAGING_FAULTS: [(Fault, &str, u64); 3] = [
+const CLUSTER_FAULTS: [(Fault, &str, u64); 4] = [
+    (|_, host| host.logs = MANY_LOGS + 1, "many_logs", 0),
     (|_, host| host.paging.reaches_nobody = true, "nobody_on_call", 10),
     (|_, host| host.paging.has_broken_webhook = true, "paging_broken", 0),
     (|_, host| host.paging.has_unacknowledged = true, "alert_unacknowledged", 0),
@@ -215,11 +216,11 @@ fn each_fault_is_one_problem_after_its_grace_period() {
         let problem = problem_after(*fault, code, *grace);
         assert!(problem.server.as_str() == *name && problem.summary.contains(name), "{problem:?}");
     }
-    for (fault, code, grace) in PAGING_FAULTS {
+    for (fault, code, grace) in CLUSTER_FAULTS {
         assert_eq!(problem_after(fault, code, grace).server.as_str(), "s1");
     }
     let mut tested: BTreeSet<&str> = FAULTS.iter().map(|(_, code, ..)| *code).collect();
-    tested.extend(PAGING_FAULTS.map(|(_, code, _)| code));
+    tested.extend(CLUSTER_FAULTS.map(|(_, code, _)| code));
     assert_eq!(tested, Code::ALL.iter().map(|code| code.as_str()).collect());
 }
 
