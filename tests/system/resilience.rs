@@ -3,6 +3,7 @@
 mod catch_up;
 mod changes;
 mod clocks;
+mod crash_loop;
 mod disk_identity;
 mod disks;
 mod half_dead;

@@ -64,6 +64,7 @@ use crate::operator::{self, OperatorContext};
 use crate::previews::Previews;
 use crate::purge::{self, LocalPurge, PurgeBoard, PurgeCommand};
 use crate::push::PushSender;
+use crate::runtime::crash_loop;
 use crate::runtime::salvage;
 use crate::runtime::signals::Signals;
 use crate::runtime::stored_settings;
@@ -170,6 +171,13 @@ fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), 
     let mut last_resources = None;
     let result = runtime.block_on(async {
         let signals = Signals::install()?;
+
+        // The operator may fix the cause of the crashes in the configuration during the wait.
+        let has_waited = crash_loop::wait(&config.data).await;
+        let config =
+            if has_waited { config::load(&config.file).map_err(CheckError::from)? } else { config };
+
+        let data = config.data.clone();
         let mut server = start_when_bindable(config, web_files).await?;
 
         // Only under `serve` does a signal make the server drain before it stops, which means that
@@ -184,7 +192,7 @@ fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), 
         last_resources = Some(Arc::clone(&server.last_resources));
         signals.forward_to(server.inbox.clone(), server.reloader.clone(), drain_limit);
         systemd::notify_ready();
-        server.finish().await
+        server.finish().await.inspect(|()| crash_loop::forget(&data))
     });
 
     shut_down(runtime);
@@ -316,6 +324,9 @@ impl RunningServer {
         let clock = Clock::start();
         let store::OpenedStore { store, prev: previous_run, loaded } =
             open_database(&config, &data, origin)?;
+
+        // Only a run that has come this far can add a log.
+        crash_loop::count_run(&config.data);
 
         let seed = random::bits64()?;
         tracing::info!(
@@ -658,6 +669,7 @@ fn start_state_file_tasks(
     tasks.spawn(chatty_runtime::links::absences::restore(&config.data, replica, inbox.clone()));
     tasks.spawn(new_keys::record(config.data.clone(), inbox.clone()));
     tasks.spawn(stored_settings::follow(config.clone(), cluster.clone()));
+    tasks.spawn(crash_loop::forget_when_stable(config.data.clone()));
 }
 
 /// Creates the IRC gateway, which does not listen yet. Returns `None` if IRC is not configured.

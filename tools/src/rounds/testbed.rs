@@ -239,7 +239,7 @@ impl Testbed {
     /// A description of the failure.
     pub fn start(&mut self, server: usize) -> Result<(), String> {
         let server = self.server(server)?;
-        server.start(&[])?;
+        start_at_once(server)?;
         server.wait_until_listening(STARTUP_MAX)
     }
 
@@ -248,7 +248,7 @@ impl Testbed {
     /// # Errors
     /// Which server does not, and why.
     pub fn start_all(&mut self) -> Result<(), String> {
-        self.servers.iter_mut().try_for_each(|server| server.start(&[]))?;
+        self.servers.iter_mut().try_for_each(start_at_once)?;
         self.servers.iter_mut().try_for_each(|server| server.wait_until_listening(STARTUP_MAX))
     }
 
@@ -353,4 +353,11 @@ pub fn differences(all: &[Status]) -> Option<String> {
     };
     let two = all.windows(2).find(|two| digests(&two[0]) != digests(&two[1]))?;
     Some(format!("{} and {} have different timelines", two[0].server, two[1].server))
+}
+
+/// Starts a server without the delay that it would add after the many kills of the rounds.
+fn start_at_once(server: &mut Server) -> Result<(), String> {
+    // There is no such file after a clean stop.
+    let _ = fs::remove_file(server.data().join("crashes.json"));
+    server.start(&[])
 }

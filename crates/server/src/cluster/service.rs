@@ -21,6 +21,7 @@ use chatty_runtime::system::files::{self, FileError, Readable};
 use chatty_services::config::{self, Config};
 use chatty_services::control::{self, ControlError, OnTimeout};
 use chatty_services::data_dir::{self, DataDirError};
+use chatty_services::runtime::crash_loop;
 use chatty_services::system::console::{print_err, warn_of_quick_build};
 use nix::unistd::User;
 
@@ -108,6 +109,7 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
 
     let config = config::load(&home.config_file())?;
     let log = home.dir.join("log");
+    crash_loop::forget(&config.data);
 
     // Only a background process is a child of this command.
     let (mut child, log_location) = if home.is_served {

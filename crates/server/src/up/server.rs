@@ -25,6 +25,7 @@ use chatty_services::data_dir::{self, DataDir, DataDirError};
 use chatty_services::enrolment::adoption::store_authority;
 use chatty_services::identity::credentials;
 use chatty_services::init::{self, Adoption, Layout, ServerLayout};
+use chatty_services::runtime::crash_loop;
 use chatty_services::system::console::print_err;
 use rustix::process::Signal;
 
@@ -149,6 +150,7 @@ fn find_or_start(layout: &Layout, name: &ServerName) -> Result<State, UpError> {
 
     let config = config::load(&config_file)?;
     wait_for_release(&config);
+    crash_loop::forget(&config.data);
     adopt_stopped(layout, &config)?;
     Ok(State::Spawned(spawn(&server_layout, &config_file, config)?))
 }

@@ -1,0 +1,59 @@
+//! A server that keeps crashing delays its own start.
+
+use std::fs;
+
+use chatty_tests::{LONG, Server, TestCluster, system};
+
+/// The crashes in a row that cause no delay, as documented in `docs/operate/troubleshooting.md`.
+const FREE_CRASHES: usize = 10;
+
+#[track_caller]
+fn start_and_kill(server: &mut Server) {
+    server.start(&[]).unwrap();
+    server.wait_until_listening(LONG).unwrap();
+    server.kill().unwrap();
+}
+
+#[track_caller]
+fn start_waiting(server: &mut Server) {
+    server.start(&[]).unwrap();
+    server.wait_for_log("the longest wait", |line| line.contains("waits 600 s")).unwrap();
+}
+
+#[test]
+fn server_that_keeps_crashing_waits_until_it_is_told_not_to() {
+    let cluster = TestCluster::stopped(1);
+    let mut server = cluster.server("s1");
+    let record = server.data().join("crashes.json");
+
+    // Only a start after more than the free crashes waits.
+    for _ in 0..=FREE_CRASHES {
+        start_and_kill(&mut server);
+    }
+    assert!(!server.log().contains("keeps crashing"), "{}", server.log());
+    start_and_kill(&mut server);
+    assert!(server.log().contains("(11 times in a row), so it waits 1 s"), "{}", server.log());
+
+    // SIGTERM ends a long wait, and the next start doesn't repeat it.
+    fs::write(&record, r#"{"crashes": 100}"#).unwrap();
+    start_waiting(&mut server);
+    server.stop().unwrap();
+    start_and_kill(&mut server);
+
+    // Deleting the file ends the wait too.
+    start_waiting(&mut server);
+    fs::remove_file(&record).unwrap();
+    server.wait_until_listening(LONG).unwrap();
+    cluster.user("ann").send("lobby", "It runs again.");
+
+    // A clean stop is no crash.
+    assert!(record.exists());
+    server.stop().unwrap();
+    assert!(!record.exists());
+
+    // An operator's start doesn't wait.
+    fs::write(&record, r#"{"crashes": 100}"#).unwrap();
+    let waits_before = server.log().matches("keeps crashing").count();
+    system::succeed(&mut server.command(&["start"])).unwrap();
+    assert_eq!(server.log().matches("keeps crashing").count(), waits_before);
+}
