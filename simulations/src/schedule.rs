@@ -43,6 +43,12 @@ const FILES_ONE_IN: u64 = 2 * ANNOTATIONS_ONE_IN;
 /// One seed in this many has faults that last a minute or two. None of them changes the servers or
 /// has a site.
 const LASTING_ONE_IN: u64 = 16;
+/// One seed in this many starts from an aged cluster. The number is a prime, so that those seeds
+/// have their share of roster changes, sites and annotations.
+const AGED_ONE_IN: u64 = 17;
+/// The old logs of an aged cluster. A vector of them all exceeds 4,096 bytes, and the invariants
+/// can still be checked over all of them after every step.
+const OLD_LOGS: usize = 300;
 
 /// A run as data.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -234,6 +240,9 @@ impl Schedule {
         if Self::has_lasting_faults(seed) {
             lasting::add(seed, &mut swarm, &mut entries);
         }
+        if Self::is_aged(seed) {
+            swarm.old_logs = OLD_LOGS;
+        }
 
         entries.sort_by_key(|entry| entry.at);
         let scenarios = if Self::has_site(seed) { Vec::new() } else { ScenarioRun::draw(seed) };
@@ -270,6 +279,12 @@ impl Schedule {
     /// Whether faults last a minute or two in the schedule of this seed.
     pub const fn has_lasting_faults(seed: u64) -> bool {
         seed % LASTING_ONE_IN == 13
+    }
+
+    /// Whether the cluster has old logs at the start of this seed's schedule. The runs with lasting
+    /// faults would take too long with them.
+    pub const fn is_aged(seed: u64) -> bool {
+        seed % AGED_ONE_IN == 5 && !Self::has_lasting_faults(seed)
     }
 
     /// Whether it contains a fault of this kind.

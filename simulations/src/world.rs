@@ -2,11 +2,13 @@
 //! every invariant checked after every step.
 //!
 //! This file holds the state, `lifecycle.rs` the phases of a run, and `steps.rs` the queue.
+//! `old_logs.rs` prepares the disks of an aged cluster.
 //! `environment` carries traffic and breaks connections, `server.rs` and `user.rs` drive the real
 //! state machines of servers and clients, and `injection` causes the faults. `invariants` checks
 //! each server's claims and what must hold at the end.
 
 mod lifecycle;
+mod old_logs;
 mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -231,6 +233,7 @@ impl World {
 
         world.history = world.new_history();
         world.found_cluster();
+        world.write_old_logs();
         for server in 0..world.servers.len() {
             world.later(0, Action::Start { server });
         }

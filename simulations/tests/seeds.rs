@@ -64,6 +64,16 @@ fn seeds_that_the_checks_once_misjudged_pass() {
     }
 }
 
+#[test]
+fn aged_seed_gives_the_servers_old_logs_and_its_file_keeps_them() {
+    let seed = (1..).find(|seed| Schedule::is_aged(*seed)).expect("some seeds are aged");
+    let written =
+        ScheduleFile { schedule: Schedule::draw(seed), reason: String::new(), fails: None };
+    let read = ScheduleFile::parse(&written.write()).expect("a file of our own").schedule;
+    assert_eq!(read.swarm.old_logs, 300);
+    assert_eq!(World::of(&read).logs(), 300);
+}
+
 /// Each schedule must end as it declares. The saved ones once violated an invariant and no longer
 /// do.
 #[test]

@@ -46,6 +46,9 @@ pub struct Command {
     /// Skip the seeds in which no fault lasts a minute or more.
     #[arg(long)]
     lasting: bool,
+    /// Skip the seeds that don't start from a cluster with hundreds of old logs.
+    #[arg(long)]
+    aged: bool,
     /// Fail unless every kind of fault happened this many times. For the kinds that only those seeds
     /// have, a quarter is enough.
     #[arg(long, default_value_t = 0)]
@@ -123,6 +126,7 @@ impl Command {
                     let seeds = seeds.filter(|seed| !self.files || Schedule::has_files(*seed));
                     let seeds =
                         seeds.filter(|seed| !self.lasting || Schedule::has_lasting_faults(*seed));
+                    let seeds = seeds.filter(|seed| !self.aged || Schedule::is_aged(*seed));
                     let seeds = seeds.take(self.seeds as usize);
                     for seed in seeds.skip(thread as usize).step_by(threads as usize) {
                         if send.send((seed, crate::run(seed))).is_err() {

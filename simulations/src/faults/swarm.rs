@@ -16,6 +16,8 @@ pub struct Swarm {
     pub servers: usize,
     /// How the cluster begins, or `None` if all machines form a fixed list throughout.
     pub founding: Option<Founding>,
+    /// The number of logs from earlier runs that the founders' disks hold at the start.
+    pub old_logs: usize,
     /// The number of clients.
     pub clients: usize,
     /// The first this many clients are programs without a front end, which use the client library.
@@ -104,6 +106,9 @@ impl std::fmt::Display for Swarm {
         if let Some(founding) = self.founding {
             write!(f, ", {founding:?}")?;
         }
+        if self.old_logs > 0 {
+            write!(f, ", {} old logs", self.old_logs)?;
+        }
         if !self.retention.is_for_ever() {
             write!(f, ", {:?}", self.retention)?;
         }
@@ -130,6 +135,7 @@ impl Swarm {
         Self {
             servers,
             founding: None,
+            old_logs: 0,
             programs: 0,
             read_micros: 0,
             clients,
@@ -162,6 +168,7 @@ impl Swarm {
         Self {
             servers: if rng.one_in(6) { 5 } else { 3 },
             founding: None,
+            old_logs: 0,
             programs: 0,
             read_micros: 0,
             clients: 2 + rng.below(4) as usize,
@@ -196,6 +203,7 @@ impl Swarm {
         Self {
             servers: if rng.one_in(6) { 5 } else { 3 },
             founding: None,
+            old_logs: 0,
             programs: 0,
             read_micros: 0,
             clients: 2 + rng.below(4) as usize,

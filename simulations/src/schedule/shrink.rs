@@ -140,7 +140,8 @@ impl Shrinker {
             self.accepts(candidate);
         }
 
-        let simpler: [fn(&mut Swarm, &Swarm); 6] = [
+        let simpler: [fn(&mut Swarm, &Swarm); 7] = [
+            |swarm, _| swarm.old_logs = 0,
             |swarm, plain| swarm.limits = plain.limits.clone(),
             |swarm, plain| swarm.retention = plain.retention,
             |swarm, plain| swarm.mesh = plain.mesh,

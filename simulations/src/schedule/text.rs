@@ -58,6 +58,8 @@ struct World {
     roster: bool,
     #[serde(default)]
     site: bool,
+    #[serde(default)]
+    old_logs: usize,
     clients: usize,
     #[serde(default)]
     programs: usize,
@@ -145,6 +147,9 @@ impl ScheduleFile {
             writeln!(out, "world.founders = {founders} # the other servers can join")?;
             writeln!(out, "world.roster = {has_roster} # false: a fixed list until it is adopted")?;
             writeln!(out, "world.site = {has_site} # true: the last founder is at another site")?;
+        }
+        if swarm.old_logs > 0 {
+            writeln!(out, "world.old_logs = {} # from earlier runs", swarm.old_logs)?;
         }
         writeln!(out, "world.clients = {}", swarm.clients)?;
         writeln!(out, "world.programs = {} # the first clients have no front end", swarm.programs)?;
@@ -242,6 +247,7 @@ impl World {
                 has_roster: self.roster,
                 has_site: self.site,
             }),
+            old_logs: self.old_logs,
             programs: self.programs,
             rooms: self.rooms,
             read_micros: self.read,
