@@ -1,6 +1,6 @@
 //! The interactive front ends: the terminal client and the web app.
 
-mod api;
+pub mod api;
 mod apps;
 mod browser;
 pub mod file_urls;
@@ -10,7 +10,7 @@ mod irc_listener;
 mod irc_commands;
 mod irc_privacy;
 mod irc_messages;
-mod irc_replay;
+pub mod irc_replay;
 mod plain;
 mod single_sign_on;
 mod terminal;

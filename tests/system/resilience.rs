@@ -1,5 +1,6 @@
 //! The cluster under faults: crashes, bad disks, wrong clocks and overload.
 
+mod aged;
 mod catch_up;
 mod changes;
 mod clocks;

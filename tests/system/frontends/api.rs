@@ -7,7 +7,7 @@ mod events;
 mod everyday;
 mod privacy;
 mod refusals;
-mod support;
+pub mod support;
 mod users;
 
 use std::fs;

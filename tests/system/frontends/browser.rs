@@ -11,6 +11,7 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 mod activity;
+mod aged;
 mod attachments;
 mod invitations;
 mod restrictions;

@@ -8,7 +8,7 @@ use super::irc_messages::brief;
 const PASSWORD: &str = "correct horse";
 
 /// Ann, who has a password and is a member of `tea`, and the visitor bob, who is there too.
-fn ann_and_bob(cluster: &TestCluster, bobs_server: &str) -> (TestUser, IrcClient) {
+pub fn ann_and_bob(cluster: &TestCluster, bobs_server: &str) -> (TestUser, IrcClient) {
     let ann = cluster.user("ann");
     assert!(ann.run_with_input(&["register"], PASSWORD.as_bytes()).status.success());
     ann.ok(&["join", "tea"]);
@@ -18,7 +18,7 @@ fn ann_and_bob(cluster: &TestCluster, bobs_server: &str) -> (TestUser, IrcClient
 }
 
 /// Connects one of ann's devices, and returns the messages that it gets at once.
-fn connect(
+pub fn connect(
     cluster: &TestCluster,
     server: &str,
     device: &str,
@@ -35,7 +35,7 @@ fn messages(mut lines: Vec<IrcLine>) -> Vec<IrcLine> {
     lines
 }
 
-fn quit(mut client: IrcClient) {
+pub fn quit(mut client: IrcClient) {
     client.send("QUIT");
     client.read_to_end();
 }
