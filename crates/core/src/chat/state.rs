@@ -55,6 +55,7 @@ mod user_groups;
 mod simulation_accessors;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 
 use crate::bugs::bug;
 use crate::chat::accounts::ACCOUNT;
@@ -498,6 +499,11 @@ impl ReplicatedState {
         self.members.get(&room).into_iter().flatten().copied()
     }
 
+    /// How many members a room has. Counting [`Self::members`] would visit each of them.
+    pub(crate) fn member_count(&self, room: RoomId) -> usize {
+        self.members.get(&room).map_or(0, BTreeSet::len)
+    }
+
     /// The rooms that an account is a member of.
     pub fn memberships(&self, account: AccountId) -> impl Iterator<Item = RoomId> + '_ {
         self.memberships.get(&account).into_iter().flatten().copied()
@@ -556,8 +562,20 @@ impl ReplicatedState {
 
     /// The ID and current name of every room and group conversation that is not deleted.
     pub fn rooms(&self) -> impl Iterator<Item = (RoomId, &str)> {
-        let keys = RegisterKey::Room(RoomId::new(0))..=RegisterKey::Room(RoomId::new(u128::MAX));
-        self.registers.range(keys).filter_map(|(key, value)| match (key, value) {
+        self.rooms_after(None)
+    }
+
+    /// Like [`Self::rooms`], but only those whose ID is greater than `after`, if that is given.
+    pub(crate) fn rooms_after(
+        &self,
+        after: Option<RoomId>,
+    ) -> impl Iterator<Item = (RoomId, &str)> {
+        let first = match after {
+            Some(room) => Bound::Excluded(RegisterKey::Room(room)),
+            None => Bound::Included(RegisterKey::Room(RoomId::new(0))),
+        };
+        let last = Bound::Included(RegisterKey::Room(RoomId::new(u128::MAX)));
+        self.registers.range((first, last)).filter_map(|(key, value)| match (key, value) {
             (RegisterKey::Room(room), Register::Room { name, .. }) => {
                 Some((*room, self.room_names.name(*room, name)?))
             }
@@ -847,6 +865,20 @@ mod tests {
         state.write(register, value(2, Merge::First));
         assert_eq!(state.winner(&register), None, "a later write can't win if the first one wins");
         assert_eq!(state.cutoffs().count(), 0);
+    }
+
+    #[test]
+    fn rooms_are_listed_from_after_any_id() {
+        let mut state = ReplicatedState::default();
+        let founder = AccountId::new(1);
+        for (id, name) in [(1, "tea"), (3, "cake")] {
+            let creation = Register::Room { key: key(1), founder, name: name.into() };
+            state.write(RegisterKey::Room(RoomId::new(id)), creation);
+        }
+
+        let counts = [None, Some(1), Some(2), Some(3), Some(u128::MAX)]
+            .map(|after| state.rooms_after(after.map(RoomId::new)).count());
+        assert_eq!(counts, [2, 1, 1, 0, 0]);
     }
 
     #[test]

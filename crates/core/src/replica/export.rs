@@ -24,8 +24,7 @@ impl Replica {
         let state = &self.chat.state;
 
         // Rooms and direct conversations are listed separately, each in the order of their IDs.
-        // If `after` is `None`, every `Some(room)` is greater.
-        let next_room = state.rooms().map(|(room, _)| room).find(|room| Some(*room) > after);
+        let next_room = state.rooms_after(after).next().map(|(room, _)| room);
         let next_direct = state.direct_after(after);
         let next = next_room.into_iter().chain(next_direct).min();
         export_step(self.node.config.me.cluster, state, next)

@@ -95,7 +95,7 @@ pub(crate) fn check_entry(
     }
 
     if let Some(limit) = modes::limit(state, room)
-        && state.members(room).count() >= limit as usize
+        && state.member_count(room) >= limit as usize
     {
         return Err(Denied::Full);
     }

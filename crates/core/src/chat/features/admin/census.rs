@@ -62,7 +62,7 @@ fn user_entry(context: &RequestContext<'_>, account: AccountId) -> Resident {
 /// A room's entry as `reader` may see it.
 fn room_entry(state: &ReplicatedState, room: RoomId, name: &str, reader: AccountId) -> Place {
     let is_moderator = |account: &AccountId| state.rank(room, *account) > Rank::Member;
-    let members = saturating_u32(state.members(room).count());
+    let members = saturating_u32(state.member_count(room));
     let moderators = saturating_u32(state.members(room).filter(is_moderator).count());
 
     // A private group that was created without a name is named after its members. A reader from
@@ -147,8 +147,8 @@ fn answer_rooms(context: &mut RequestContext<'_>, after: RoomId) {
     };
 
     let rooms: Vec<Place> = state
-        .rooms()
-        .filter(|(room, _)| *room > after && !room.is_conversation() && is_visible(*room))
+        .rooms_after(Some(after))
+        .filter(|(room, _)| !room.is_conversation() && is_visible(*room))
         .take(LIST_ENTRIES_MAX)
         .map(|(room, name)| room_entry(state, room, name, reader))
         .collect();

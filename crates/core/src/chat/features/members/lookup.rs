@@ -111,7 +111,7 @@ fn with_rooms(
 /// The members of a room that the requester can see.
 fn find_in_room(context: &mut RequestContext<'_>, room: Readable) -> FoundUnlessBusy {
     let room = room.room();
-    if !context.pay_list(context.state().members(room).count()) {
+    if !context.pay_list(context.state().member_count(room)) {
         return None;
     }
 

@@ -46,7 +46,7 @@ impl FeatureHandler for Who {
 /// Responds with a room's participants, and the servers on which each of them has the room open.
 fn respond_with_participants(who: &Who, context: &mut RequestContext<'_>, room: Readable) {
     let room = room.room();
-    let entries = context.presence().count_in(room) + context.state().members(room).count();
+    let entries = context.presence().count_in(room) + context.state().member_count(room);
     if !context.pay_list(entries) {
         return;
     }

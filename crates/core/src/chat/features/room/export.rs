@@ -88,7 +88,7 @@ impl FeatureHandler for NextExportStep {
             access::directory_visibility(state, account, *room) == DirectoryVisibility::All
                 && access::authorize(state, now_ms, account, *room, Permission::Read).is_ok()
         };
-        let next_room = state.rooms().map(|(room, _)| room).filter(is_later).find(is_readable);
+        let next_room = state.rooms_after(self.after).map(|(room, _)| room).find(is_readable);
         let next_direct = state.directs(account).find(is_later);
         let next = next_room.into_iter().chain(next_direct).min();
 

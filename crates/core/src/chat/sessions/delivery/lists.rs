@@ -182,7 +182,7 @@ impl RequestContext<'_> {
             DirectoryVisibility::Nothing => None,
             DirectoryVisibility::Name => Some(name_only),
             DirectoryVisibility::All => {
-                let participants = state.members(room).count() + watcher_count;
+                let participants = state.member_count(room) + watcher_count;
                 Some(RoomInfo {
                     topic: state.topic(room).to_string(),
                     participants: u32::try_from(participants).unwrap_or(u32::MAX),

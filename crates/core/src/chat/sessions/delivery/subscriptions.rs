@@ -349,7 +349,7 @@ impl RequestContext<'_> {
         let snapshot = match subscription {
             Some(subscription) => subscription.snapshot.clone(),
             None => {
-                let entries = self.presence().count_in(room) + self.state().members(room).count();
+                let entries = self.presence().count_in(room) + self.state().member_count(room);
                 let is_paid = self.pay_list(entries);
                 if !is_paid {
                     // `pay_list` has refused the request.
