@@ -54,6 +54,7 @@ pub use push::Push;
 use reader::{Section, Source, describe_value};
 #[doc(hidden)]
 pub use sizes::parse_size;
+pub(crate) use sizes::read_memory_from;
 use sizes::read_size;
 pub(crate) use template::template;
 #[doc(hidden)]

@@ -39,7 +39,7 @@ use tokio::sync::watch;
 
 use crate::backup_status::BackupStatus;
 use crate::bind_failures::BindFailures;
-use crate::config::Config;
+use crate::config::{Config, read_memory_from};
 use crate::email::LastFailure;
 use crate::local_state::FormerServers;
 use crate::push::Rejections;
@@ -64,6 +64,8 @@ pub(crate) struct Monitor {
     data: PathBuf,
     /// The free bytes below which the server rejects messages.
     disk_reserve: u64,
+    /// The bytes of memory that the server may use, or `None` if no limit is known.
+    memory_budget: Option<u64>,
     /// The settings from the configuration file that all servers should agree on. Settings that are
     /// stored for the whole cluster override them.
     configured_settings: Settings,
@@ -145,6 +147,7 @@ impl Monitor {
             inbox,
             data: config.data.clone(),
             disk_reserve: config.disk_reserve,
+            memory_budget: memory_budget(config),
             configured_settings: config.shared_settings(),
             search,
             measurements: Measurements::default(),
@@ -266,6 +269,7 @@ impl Monitor {
         let paging = self.inbox.request(|replica, now| replica.paging_health(now)).await;
         let recent_faults = self.inbox.request(|replica, _| replica.recent_faults()).await;
         let logs = self.inbox.request(|replica, _| replica.durable().len()).await;
+        let state_bytes = self.inbox.request(|replica, _| replica.estimated_state_bytes()).await;
         let backups = self.backups.borrow().clone();
 
         let mut findings = Findings::default();
@@ -282,6 +286,8 @@ impl Monitor {
 
         let host = Host {
             disk,
+            memory_budget: self.memory_budget,
+            state_bytes: state_bytes.unwrap_or_default(),
             recent_faults: recent_faults.unwrap_or_default(),
             scarce,
             left_at_sites: former_servers.at_sites,
@@ -333,6 +339,13 @@ impl Monitor {
         let Check { host, problems } = self.last_check().clone();
         metrics::encode(&scrape, &host, &problems, &self.measurements).ok()
     }
+}
+
+/// The lower of the machine's memory budget and the key `memory`, or `None` if neither is known.
+fn memory_budget(config: &Config) -> Option<u64> {
+    let configured = read_memory_from(&config.file).unwrap_or(u64::MAX);
+    let budget = configured.min(crate::system::memory::budget());
+    (budget < u64::MAX).then_some(budget)
 }
 
 /// Logs when the quorum is lost or restored. Other problems are logged where they arise.

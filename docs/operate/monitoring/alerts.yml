@@ -61,6 +61,15 @@ groups:
           summary: "The disk of {{ $labels.server }} will be full within three days."
           description: "Free some space, enlarge the volume, or limit retention."
 
+      - alert: ChattyMemoryLow
+        expr: chatty_warnings{code="memory_low"} > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Accounts, rooms and memberships take over a quarter of the memory budget of {{ $labels.server }}."
+          description: "Give the server more memory, and restart it."
+
       - alert: ChattyReplicationSlow
         expr: histogram_quantile(0.99, rate(chatty_replication_seconds_bucket[5m])) > 1
         for: 15m

@@ -43,6 +43,7 @@ pub(crate) mod modes;
 mod naming;
 mod membership;
 pub(crate) mod members;
+mod memory;
 pub(crate) mod ownership;
 pub(crate) mod profiles;
 pub(crate) mod read_state;

@@ -45,6 +45,11 @@ impl Replica {
         self.chat.state.sums().map(|(_, room_summary)| room_summary.messages).sum()
     }
 
+    /// Roughly how many bytes of memory the accounts, rooms, memberships and other registers take.
+    pub fn estimated_state_bytes(&self) -> u64 {
+        self.chat.state.estimated_bytes()
+    }
+
     /// The log that this server writes during its current run.
     pub fn own_log(&self) -> Log {
         self.node.own_log()

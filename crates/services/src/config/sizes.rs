@@ -2,12 +2,15 @@
 //! command line. All results are in bytes. The text itself is parsed by `chatty_core`, and this
 //! module adds the limits and the error messages.
 
+use std::path::Path;
+
 use chatty_core::types::file::format_size;
 use chatty_core::types::setting_kind::parse_size as parse_bytes;
+use chatty_runtime::system::files;
 use toml::de::DeValue;
 
-use super::ConfigError;
-use super::reader::{Section, describe_value};
+use super::reader::{Section, Source, describe_value};
+use super::{ConfigError, keys};
 
 /// The smallest value of `memory`: 128 MiB.
 const MEMORY_MIN: u64 = 128 << 20;
@@ -51,6 +54,13 @@ pub(super) fn read_memory(top: &mut Section<'_>) -> Result<u64, ConfigError> {
         location
             .error(format!("{given} is not valid; use a size of at least \"128 MiB\", in quotes"))
     })
+}
+
+/// Like [`read_memory`], from the configuration `file`. A parsed configuration has only the limits
+/// that were fitted to this size, and as a released type it can't get another field.
+pub(crate) fn read_memory_from(file: &Path) -> Result<u64, ConfigError> {
+    let text = &files::read(file)?;
+    read_memory(&mut Section::parse_file(Source { file, text }, keys::TOP)?)
 }
 
 /// Reads a size on the command line.

@@ -125,6 +125,9 @@ codes! {
     /// Over 90% of something else that is needed for storing is in use: accounts, rooms, direct conversations, inodes or open files.
     /// - What to do: Raise the limit that the problem names.
     LimitNear = "limit_near",
+    /// **Warning.** Accounts, rooms and memberships take over a quarter of the [memory budget](../operate/manual.md#memory).
+    /// - What to do: Give the server more memory, and restart it.
+    MemoryLow = "memory_low",
     /// The server's certificate expires within 30 days, or has expired. This only happens with an offline
     /// authority.
     /// - What to do: Run `chatty-server renew`.
@@ -217,7 +220,8 @@ impl Code {
     pub(super) const fn is_warning(self) -> bool {
         matches!(
             self,
-            Self::EmailRejected
+            Self::MemoryLow
+                | Self::EmailRejected
                 | Self::OffsiteFailing
                 | Self::BackupsNotRotated
                 | Self::NoBackups

@@ -18,6 +18,7 @@
 
 mod availability;
 mod backups;
+mod memory;
 mod paging;
 
 use std::time::Duration;
@@ -104,6 +105,7 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.addresses(host);
     search.limits(host);
     search.logs(host);
+    search.memory(host);
     search.other_clusters(host);
     search.roster_changes();
     search.settings(host.settings);

@@ -30,6 +30,10 @@ const OPEN_FILES_FOLDER: &str = "/proc/self/fd";
 pub(super) struct Host {
     /// The space on the data volume, or `None` if it could not be measured.
     pub(super) disk: Option<DiskSpace>,
+    /// The bytes of memory that the server may use, or `None` if no limit is known.
+    pub(super) memory_budget: Option<u64>,
+    /// Roughly how many bytes of memory the replicated state takes.
+    pub(super) state_bytes: u64,
     /// What has gone wrong with the disk and the links in the last minute.
     pub(super) recent_faults: RecentFaults,
     pub(super) web_certificate: WebCertificate,

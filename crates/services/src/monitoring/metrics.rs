@@ -278,13 +278,20 @@ impl Metrics {
         self.gauge("files_incomplete", help, files.incomplete as u64);
     }
 
-    /// Adds the metrics about disk space, backups, the search index and certificates.
+    /// Adds the metrics about disk space, memory, backups, the search index and certificates.
     fn add_resources(&mut self, server: &Observation, host: &Host) {
         if let Some(disk) = host.disk {
             self.gauge("disk_free_bytes", "Free space on the data volume", disk.free);
             self.gauge("disk_size_bytes", "Size of the data volume", disk.size);
             let help = "Free space below which messages are rejected";
             self.gauge("disk_reserve_bytes", help, disk.reserve);
+        }
+
+        let help = "Estimated memory for accounts, rooms, memberships and read markers";
+        self.gauge("state_bytes", help, host.state_bytes);
+        if let Some(budget) = host.memory_budget {
+            let help = "Memory that the server may use. Absent if no limit is known";
+            self.gauge("memory_budget_bytes", help, budget);
         }
 
         let last_backup_ms =
@@ -335,7 +342,8 @@ mod tests {
         scrape.server.peers[0].round_trip = Duration::from_millis(1);
         scrape.server.certificate_ends_ms = Some(0);
         let disk = Some(DiskSpace { free: 0, size: 0, reserve: 0 });
-        let host = Host { disk, search_index_lag: Some(0), ..Host::default() };
+        let host =
+            Host { disk, memory_budget: Some(0), search_index_lag: Some(0), ..Host::default() };
         let measured = Measurements::default();
         measured.pushes.get_or_create(&[("result", "accepted")]).inc();
         encode(&scrape, &host, &[], &measured).unwrap()

@@ -29,6 +29,8 @@ fn healthy() -> (Observation, Host) {
     let mut server = server.replica.observe(server.now);
     server.certificate_ends_ms = Some(WALL_MS + RENEWAL_MS);
     let mut host = Host { files_limit: 1_000_000, ..Host::default() };
+    host.memory_budget = Some(4 * GIB);
+    host.state_bytes = GIB;
     set_free(&mut host, 2 * GIB, 100 * GIB);
     set_web_days_left(&mut host, 19);
     (server, host)
@@ -182,6 +184,7 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
     (|_, host| host.unreachable_addresses = vec![name("s2")], "address_unreachable", "s2", 5),
     (|_, host| host.bind_failures = vec!["cannot serve IRC".into()], "listen_failing", "s1", 5),
     (|_, host| host.scarce = vec!["limits.rooms"], "limit_near", "s1", 0),
+    (|_, host| host.state_bytes += 1, "memory_low", "s1", 0),
     (|_, host| host.peer_problem = Some(PeerProblem::SecondCluster), "second_cluster", "s1", 0),
     (|it, _| it.peers[0].minor = Some(SERVER_MINOR - 1), "upgrade_needed", "s2", 0),
     (|_, host| host.search_index_lag = Some(UNINDEXED_MAX + 1), "search_index_behind", "s1", 1800),
