@@ -200,17 +200,17 @@ api() { curl -sSf --noproxy '*' -H "Authorization: Bearer ${token:?}" "http://12
 # Runs a jq program on all values of its input, with the functions of statistics.jq.
 summarise() { jq -rs -L "$root/scripts/lib/jq" "include \"statistics\"; $1" "${@:2}"; } # PROGRAM [ARGUMENT…]
 
-cpu_ms() { awk '{ print ($14 + $15) * 10 }' "/proc/${pids[0]}/stat"; }
+cpu_ms() { awk '{ print ($14 + $15) * 10 }' "/proc/${pids[${1:-0}]}/stat"; } # [INDEX]
 
-# The first server's resident memory in KiB, once it uses under 5 % of a core, or after a minute.
-idle_memory() {
-  local before
+# A server's resident memory in KiB, once it uses under 5 % of a core, or after a minute. The default is the first server.
+idle_memory() { # [INDEX]
+  local index=${1:-0} before
   for _ in {1..60}; do
-    before=$(cpu_ms)
+    before=$(cpu_ms "$index")
     sleep 1
-    (($(cpu_ms) - before >= 50)) || break
+    (($(cpu_ms "$index") - before >= 50)) || break
   done
-  awk '/^VmRSS/ { print $2 }' "/proc/${pids[0]}/status"
+  awk '/^VmRSS/ { print $2 }' "/proc/${pids[index]}/status"
 }
 
 # The number of events that the most outdated search index lacks.
