@@ -54,6 +54,8 @@ pub(crate) struct Server {
     inbox: VecDeque<Input>,
     tick_at: Option<Time>,
     paused_until: Option<Time>,
+    /// When it next saves its buffered read positions.
+    checkpoint_due: Time,
     /// Its clock's baseline offset, and the additional offset from faults.
     pub(crate) drift_ms: i64,
     pub(crate) skew_ms: i64,
@@ -138,6 +140,7 @@ impl Server {
             inbox: VecDeque::new(),
             tick_at: None,
             paused_until: None,
+            checkpoint_due: Time::default(),
             drift_ms: 0,
             skew_ms: 0,
             skewed_by: None,
@@ -269,6 +272,18 @@ impl Server {
     /// Syncs a batch's roster, which has its own files and precedes the rest.
     fn save_roster(&mut self, batch: &Batch) {
         self.disk.roster = batch.roster.clone().or(self.disk.roster.take());
+    }
+
+    /// Saves the buffered read positions, if that is due and the disk works.
+    fn save_checkpoint(&mut self, now: Time) {
+        if now < self.checkpoint_due || self.full || self.disk_stall(now).is_some() {
+            return;
+        }
+        let Some(replica) = &self.replica else { return };
+
+        let checkpoint = replica.checkpoint();
+        self.checkpoint_due = now + checkpoint.pause();
+        self.disk.checkpoint = checkpoint.encode();
     }
 
     /// Commits only a prefix of the write in progress. Returns `false` if there is none.

@@ -65,4 +65,5 @@ script_tests! {
     lost_access_change_is_named_and_its_messages_fail: "private-lost",
     ban_pins_its_client_if_the_other_servers_are_too_old: "older-target",
     ban_pins_its_client_if_its_server_is_too_old: "older-source",
+    read_messages_stay_read_after_all_servers_lose_power: "power-cut",
 }

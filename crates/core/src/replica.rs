@@ -22,6 +22,7 @@ mod api;
 mod apps;
 mod audit;
 mod calls;
+mod checkpoint;
 mod email;
 mod erasure;
 mod export;
@@ -68,6 +69,7 @@ use crate::wire::frame::{EPHEMERAL_BATCH_MAX, EphemeralBatch, Frame};
 use crate::wire::session::ServerState;
 
 pub use apps::RoomMilestones;
+pub use checkpoint::Checkpoint;
 pub use import_log::ImportBlocked;
 pub use import_registers::{ImportedState, StateOutcome};
 

@@ -551,6 +551,8 @@ mod seeded {
         /// The cursor of a gateway's device reaches the other servers only when it is written to
         /// disk.
         CursorNotShared = "cursor-not-shared",
+        /// A server starts without the read positions that its previous run had buffered.
+        CheckpointIgnored = "checkpoint-ignored",
         /// Tokens stay valid when the account's second factor changes.
         FactorKeepsTokens = "factor-keeps-tokens",
         /// A one-time code works again.

@@ -209,12 +209,12 @@ pub struct Timing {
     pub token_period: Duration,
     /// How often to look for expired messages, and to advance the retention cutoff (the *floor*).
     pub floor_period: Duration,
-    /// How long read markers stay in memory before they are persisted. Until then all servers know
-    /// them, and they are lost only if all servers die at once.
+    /// How long read markers stay in memory before they are written to a log. Until then all
+    /// servers know them, and each saves a local copy every few seconds.
     ///
-    /// The default of half an hour is a compromise. With a longer wait, a power cut makes more
-    /// messages unread again. A shorter one uses more disk space: if 200 users read 20 rooms for an
-    /// hour a day, the default already causes up to 3 million writes a year. Each takes about 60
+    /// The default of half an hour is a compromise. With a longer wait, those copies are larger,
+    /// and a backup lacks more. A shorter one uses more disk space: if 200 users read 20 rooms for
+    /// an hour a day, the default already causes up to 3 million writes a year. Each takes about 60
     /// bytes, which makes 175 MB on every disk. Ten hours a day cost ten times as much.
     pub marks_wait: Duration,
     /// How long a client must have been attached before it may be asked to move to a less loaded

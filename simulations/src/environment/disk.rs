@@ -30,6 +30,8 @@ pub struct Disk {
     pub(crate) rot: BitRot,
     /// The files, which are outside the database.
     pub(crate) pieces: BTreeMap<Identity, StoredPieces>,
+    /// The last checkpoint of the buffered read positions, which is outside the database too.
+    pub(crate) checkpoint: Vec<u8>,
 }
 
 impl Deref for Disk {
@@ -119,6 +121,7 @@ impl Disk {
     pub fn restored(&self) -> Self {
         let mut restored = self.rebuilt(|_, events| events);
         restored.roster = None;
+        restored.checkpoint.clear();
         restored.pieces.retain(|_, stored| stored.is_whole);
         restored
     }
@@ -129,6 +132,7 @@ impl Disk {
         disk.slots.clone_from(&self.slots);
         disk.roster.clone_from(&self.roster);
         disk.pieces.clone_from(&self.pieces);
+        disk.checkpoint.clone_from(&self.checkpoint);
         for (log, entries) in &self.logs {
             for entry in &entries[..intact_count(*log, entries.len())] {
                 disk.commit(&Batch { entries: vec![entry.clone()], ..Batch::default() });

@@ -4,6 +4,7 @@
 //! `invariants/failover.rs` apply throughout, and each script asserts what is particular to its case.
 
 mod leaving;
+mod power_cut;
 mod restraint;
 mod restrictions;
 mod steps;
@@ -66,4 +67,5 @@ pub const SCRIPTS: &[Script] = &[
     script("private-lost", 3, restrictions::lost_change_is_named),
     script("older-target", 3, restrictions::new_server_is_too_old),
     script("older-source", 3, restrictions::old_server_is_too_old),
+    roster_script("power-cut", 3, 3, power_cut::read_messages_stay_read),
 ];

@@ -93,7 +93,9 @@ impl World {
         server.disk.assert_derived();
         let loaded = server.disk.load();
         server.disk_health = loaded.disk_health;
-        server.replica = Some(Replica::new(config, &loaded, seed, now));
+        let mut replica = Replica::new(config, &loaded, seed, now);
+        replica.restore_checkpoint(now, &server.disk.checkpoint);
+        server.replica = Some(replica);
         server.load_files();
         self.send_certificate(n);
         self.tick_soon(n);
@@ -179,6 +181,7 @@ impl World {
 
         let deadline = replica.next_deadline();
         self.servers[n].replica = Some(replica);
+        self.servers[n].save_checkpoint(self.time);
         self.check_rosters(n)?;
         self.check_files(n)?;
         if !self.forks.is_empty() {

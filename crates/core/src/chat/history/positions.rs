@@ -6,9 +6,10 @@
 //! Each position has a register. Positions change often, and every write stays on every disk. So
 //! like read markers, they are first only broadcast, and buffered on all servers. One server writes
 //! each after [`Timing::marks_wait`](crate::config::Timing). Of two values, the one with the later
-//! time wins.
+//! time wins. Until then, checkpoints (`replica/checkpoint.rs`) carry them over a power cut.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 use std::time::Duration;
 
 use crate::bugs::bug;
@@ -172,6 +173,15 @@ impl Positions {
         self.buffered.iter().map(|(key, buffered)| position_event(*key, &buffered.position))
     }
 
+    /// The buffered positions from `start` on, each with its key.
+    pub(crate) fn events_from(
+        &self,
+        start: Bound<PositionKey>,
+    ) -> impl Iterator<Item = (PositionKey, RawEphemeral)> + '_ {
+        let positions = self.buffered.range((start, Bound::Unbounded));
+        positions.map(|(key, buffered)| (*key, position_event(*key, &buffered.position)))
+    }
+
     pub(crate) fn next_deadline(&self) -> Option<Time> {
         self.deadlines.first().map(|(due, _)| *due)
     }
@@ -263,9 +273,14 @@ pub(crate) fn write_due(chat: &mut Chat, node: &mut Node, now: Now) {
 /// Whether a position may go to disk: its account must exist and be within its limit. The positions
 /// of a visitor, who has no stored account, never do.
 fn can_store(state: &ReplicatedState, key: PositionKey) -> bool {
+    has_stored_account(state, key.account) && key.is_within_limit(state)
+}
+
+/// Whether a user is neither a visitor nor deleted.
+pub(crate) fn has_stored_account(state: &ReplicatedState, account: AccountId) -> bool {
     // A visitor who has left is no longer known as a visitor, but has no nickname either.
-    let has_account = state.wanted_nick(key.account).is_some() && !state.is_visitor(key.account);
-    has_account && !state.is_account_deleted(key.account) && key.is_within_limit(state)
+    let has_account = state.wanted_nick(account).is_some() && !state.is_visitor(account);
+    has_account && !state.is_account_deleted(account)
 }
 
 /// Writes a position to its register. Returns false if it may not be stored, or the write is

@@ -4,8 +4,9 @@
 //! Users read constantly, and every written marker stays on every disk forever. Markers are
 //! therefore first only broadcast to the other servers ([`READ_EVENT`]), including those that link
 //! later. All servers buffer them for half an hour, and then one writes them: the first in the
-//! configuration, or the next if it does not. One server's crash loses nothing. If all crash at
-//! once, half an hour of reading is lost, so a server writes its buffer at shutdown.
+//! configuration, or the next if it does not. One server's crash loses nothing. In case all crash at
+//! once, each saves a copy of its buffer every few seconds (`replica/checkpoint.rs`). A server
+//! writes its buffer at shutdown.
 //!
 //! A server may crash during a broadcast, so clients resend their latest markers to the next
 //! server, which broadcasts them again.
@@ -20,6 +21,7 @@
 mod write;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 use std::time::Duration;
 
 use crate::chat::Chat;
@@ -188,6 +190,16 @@ impl ReadMarkers {
     pub(crate) fn unwritten(&self) -> impl Iterator<Item = RawEphemeral> + '_ {
         let unwritten = self.held.iter().filter(|(_, held)| held.state != MarkerState::Written);
         unwritten.map(|(marker, held)| read_event(*marker, &held.read))
+    }
+
+    /// The buffered markers from `start` on, each with its key. That includes the written ones,
+    /// which may not have reached the disk.
+    pub(crate) fn events_from(
+        &self,
+        start: Bound<MarkerKey>,
+    ) -> impl Iterator<Item = (MarkerKey, RawEphemeral)> + '_ {
+        let markers = self.held.range((start, Bound::Unbounded));
+        markers.map(|(marker, held)| (*marker, read_event(*marker, &held.read)))
     }
 
     /// Keeps the key of a displayed entry as an unresolved marker, until the room's recent history
@@ -366,6 +378,12 @@ impl Chat {
             let unstored = held.read.difference(&stored_read_state(&self.state, marker));
             if held.state == MarkerState::Written || unstored.is_empty() {
                 continue; // there is nothing to write, so the marker is dropped
+            }
+
+            // A marker can be older than a deletion, by days if it comes from a checkpoint.
+            let (account, room) = marker;
+            if self.state.is_account_deleted(account) || self.state.is_deleted(room) {
+                continue;
             }
 
             write(node, now, &self.state, marker, &unstored);
