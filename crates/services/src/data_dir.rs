@@ -11,6 +11,7 @@
 //!   server with a fixed list in `server.toml` has none.
 //! - `files`, the attachments.
 //! - `search`, the search index, which can be deleted.
+//! - `read-positions`, a copy of the read positions that are not in the database yet.
 //!
 //! Root may run commands on a folder that belongs to the server's user. `as_owner_of` then accesses
 //! the files as that user, so that the server can still use them afterwards.

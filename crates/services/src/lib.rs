@@ -22,6 +22,7 @@ pub mod run;
 pub mod config;
 mod calls;
 pub mod check;
+mod checkpoint_file;
 pub mod data_dir;
 #[doc(hidden)]
 pub mod lineage;

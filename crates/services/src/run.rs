@@ -41,6 +41,7 @@ use tokio::task::JoinSet;
 
 use crate::backup::{Source, schedule};
 use crate::check::{self, CheckError};
+use crate::checkpoint_file::CheckpointFile;
 use crate::config::{self, Config};
 use crate::control::Socket;
 use crate::data_dir::{self, DataDir};
@@ -388,6 +389,14 @@ impl RunningServer {
         tasks.spawn(dial_all(endpoint.clone(), greeter.clone(), links.announcements(), rng));
 
         start_state_file_tasks(&config, &mut replica, &inbox_sender, &cluster, &mut tasks);
+        let checkpoint_file = CheckpointFile::restore(
+            &config.data,
+            config.disk_reserve,
+            &mut replica,
+            clock.now(),
+            inbox_sender.clone(),
+        );
+        tasks.spawn(checkpoint_file.clone().run());
 
         // Give the replica the settings of the configuration file.
         let guest_rules = config.guest_rules();
@@ -451,6 +460,7 @@ impl RunningServer {
             store: store.purger(),
             search: search.clone(),
             files: files.clone(),
+            checkpoint_file,
         };
         tasks.spawn(purge::run(purge_board.clone(), local_purge, config.purge_delay));
         let import = ImportService {

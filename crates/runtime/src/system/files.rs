@@ -173,6 +173,14 @@ pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
 /// # Errors
 /// Any I/O error. The file is then unchanged.
 pub fn write(path: &Path, text: &str, who: Readable) -> Result<(), FileError> {
+    write_bytes(path, text.as_bytes(), who)
+}
+
+/// Like [`write()`], for contents that are not text.
+///
+/// # Errors
+/// Any I/O error.
+pub fn write_bytes(path: &Path, contents: &[u8], who: Readable) -> Result<(), FileError> {
     let path = &follow_links(path).map_err(FileError::new(path, "writing"))?;
     let mut temporary_name = path.file_name().unwrap_or_default().to_owned();
     temporary_name.push(".new");
@@ -188,7 +196,7 @@ pub fn write(path: &Path, text: &str, who: Readable) -> Result<(), FileError> {
         let _ = fs::remove_file(&temporary);
         let mut file =
             OpenOptions::new().write(true).create_new(true).mode(mode).open(&temporary)?;
-        file.write_all(text.as_bytes())?;
+        file.write_all(contents)?;
         file.sync_all()?;
         fs::rename(&temporary, path)?;
         sync_parent(path)

@@ -21,6 +21,7 @@ use chatty_runtime::store::purge::{PurgeError, PurgeSummary, Purger};
 use chatty_runtime::system::file_owner::as_owner_of;
 
 use super::protocol::Outcome;
+use crate::checkpoint_file::CheckpointFile;
 use crate::search::SearchIndex;
 
 /// How often the replica's progress is checked.
@@ -43,6 +44,8 @@ pub(crate) struct LocalPurge {
     pub(crate) search: SearchIndex,
     /// The attachments of messages.
     pub(crate) files: Files,
+    /// The read positions that are not in the database yet.
+    pub(crate) checkpoint_file: CheckpointFile,
 }
 
 impl LocalPurge {
@@ -79,6 +82,7 @@ impl LocalPurge {
         self.on_disk(|store| store.check_space()).await?;
         let is_all_erased = self.erase().await?;
         let attachment_deletion = self.files.delete_removed().await;
+        let position_deletion = self.checkpoint_file.purge().await;
 
         let search = self.search.clone();
         let rewrite = move |store: &Purger| {
@@ -109,6 +113,10 @@ impl LocalPurge {
 
         if let Err(error) = attachment_deletion {
             problems.push(format!("The attachment of a deleted message remains, because {error}"));
+        }
+
+        if let Err(error) = position_deletion {
+            problems.push(format!("Read positions of deleted users and rooms may remain: {error}"));
         }
 
         // A repair moves a damaged database aside, and it stays until its events are recovered.
