@@ -66,4 +66,5 @@ script_tests! {
     ban_pins_its_client_if_the_other_servers_are_too_old: "older-target",
     ban_pins_its_client_if_its_server_is_too_old: "older-source",
     read_messages_stay_read_after_all_servers_lose_power: "power-cut",
+    resent_direct_message_never_reaches_the_next_holder_of_a_nickname: "nickname-changes-hands",
 }

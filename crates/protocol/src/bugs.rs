@@ -614,6 +614,8 @@ mod seeded {
         MovesDespiteAccessChange = "moves-despite-access-change",
         /// A client resends messages that rely on an access change which its new server lacks.
         DependentMessageResent = "dependent-message-resent",
+        /// A client sends and resends a direct message to a nickname, not to its account.
+        ResentToNickname = "resent-to-nickname",
     }
 
     /// The one bug that is enabled in this process, if any.

@@ -39,6 +39,7 @@ mod nick;
 mod rejection;
 mod outbox;
 mod reasons;
+mod recipients;
 mod refetch;
 mod restrictions;
 mod rooms;
@@ -49,7 +50,7 @@ mod pending;
 mod sites;
 mod texts;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use crate::features::FeatureUpdate as _;
@@ -173,6 +174,8 @@ pub struct Client {
     outbox: Outbox,
     /// The unanswered requests, other than messages.
     requests: PendingRequests,
+    /// Those of `requests` that look up the recipient of a direct message, each with its nickname.
+    lookups: BTreeMap<RequestId, String>,
     /// The answered requests, such as edits, whose effect is not replicated yet.
     changes: UnreplicatedChanges,
     /// The unreplicated bans and other restrictions that go along to the next server.
@@ -244,6 +247,7 @@ impl Client {
             rooms: Rooms::new(config.remembered),
             outbox,
             requests: PendingRequests::default(),
+            lookups: BTreeMap::new(),
             changes: UnreplicatedChanges::default(),
             restrictions,
             rereads: Refetches::default(),

@@ -5,6 +5,7 @@
 
 mod leaving;
 mod power_cut;
+mod recipients;
 mod restraint;
 mod restrictions;
 mod steps;
@@ -68,4 +69,5 @@ pub const SCRIPTS: &[Script] = &[
     script("older-target", 3, restrictions::new_server_is_too_old),
     script("older-source", 3, restrictions::old_server_is_too_old),
     roster_script("power-cut", 3, 3, power_cut::read_messages_stay_read),
+    script("nickname-changes-hands", 3, recipients::nickname_changes_hands),
 ];

@@ -33,6 +33,11 @@ impl Chat {
         extras: &Extras,
         at_ms: u64,
     ) -> Result<Identity, Failure> {
+        // The request may be repeated at another server, where someone else has the nickname.
+        let to = match to {
+            Target::Nick(nick) => Target::Account(self.user_named(&nick).await?.account),
+            Target::Room(_) | Target::Account(_) => to,
+        };
         let request =
             ScheduleMessage::new(to, text.to_owned(), at_ms, extras.reply, extras.is_thread_only);
 

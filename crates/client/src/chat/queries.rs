@@ -37,7 +37,12 @@ impl Chat {
     /// See [`Failure`]. A server of the first release rejects the request as invalid.
     pub async fn person(&self, nick: &str) -> Result<Participant, Failure> {
         check_nick(nick).map_err(invalid)?;
+        self.user_named(nick).await
+    }
 
+    /// Like [`Self::person`], but also accepts a name that nobody can choose, such as one with the
+    /// suffix of a taken nickname.
+    pub(super) async fn user_named(&self, nick: &str) -> Result<Participant, Failure> {
         // With `@NICK` in place of a room's name, the request lists only that user.
         let request = ClientRequest::Who { room: format!("@{nick}") };
         let found: Participants = self.query_legacy(request).await?;

@@ -311,11 +311,28 @@ impl Client {
         }
     }
 
+    /// Sends the messages that wait for the lookup of a nickname, when the client detaches. Without
+    /// a journal they can never be resent, so they can't reach a second user. With one, they stay
+    /// there for the next client.
+    pub(super) fn send_without_lookups(&mut self, now: Time, conn: Conn, minor: u16) {
+        if !self.lookups.is_empty() && !self.outbox.has_journal() {
+            self.send_due_messages(now, conn, minor);
+        }
+    }
+
     /// Gives IDs to new messages and sends them, for as long as the outbox allows.
     fn send_due_messages(&mut self, now: Time, conn: Conn, minor: u16) {
+        let is_detaching =
+            matches!(&self.phase, Phase::Attached(session) if session.detach.is_some());
+
         while !self.restrictions.is_arriving() {
             let Some(step) = self.outbox.next_step(now) else { break };
             match step {
+                SendStep::AssignId if !is_detaching && self.must_look_up_recipient(minor) => {
+                    self.look_up_recipients();
+                    self.send_due_requests(now, conn, minor);
+                    break;
+                }
                 SendStep::AssignId => {
                     let mid = self.new_mid(now);
                     self.outbox.assign_id(mid);

@@ -82,6 +82,7 @@ impl Client {
     fn requeue_for_next_server(&mut self) {
         self.outbox.lost();
         self.requests.lost();
+        self.lookups.clear();
         self.rereads.lost();
     }
 
@@ -437,6 +438,8 @@ impl Client {
                 session.detach = Some((detach_request, until));
                 let conn = session.conn;
                 let minor = session.minor;
+
+                self.send_without_lookups(now, conn, minor);
 
                 // Nothing is sent after the detach. So requests that wait for earlier messages,
                 // such as one to leave a room, are sent now as if those messages were accepted.

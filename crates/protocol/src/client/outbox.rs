@@ -14,16 +14,18 @@
 //! - `journaling.rs`: with a journal, a message is sent only once its text and ID are on disk.
 //! - `retry.rs`: a rejected message is retried or abandoned.
 //! - `hold_back.rs`: a message is kept from a server that lacks a ban which the message relies on.
+//! - `nicknames.rs`: a direct message is readdressed from a nickname to an account.
 
 mod retry;
 mod hold_back;
 mod journaling;
+mod nicknames;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use crate::types::content::Kind;
-use crate::types::id::{AccountId, Mid, RequestId, RoomId};
+use crate::types::id::{Mid, RequestId, RoomId};
 use crate::types::message::Extras;
 use crate::types::time::{Key, Time};
 use crate::wire::session::{Code, Level, Send, Sent, Target};
@@ -203,6 +205,11 @@ impl Outbox {
     /// How many messages no server has acknowledged yet, including drafts.
     pub(super) fn unanswered(&self) -> usize {
         self.drafts.len() + self.unanswered
+    }
+
+    /// Whether messages are written to a journal, from which a later client may resend them.
+    pub(super) const fn has_journal(&self) -> bool {
+        self.journal_queue.is_enabled
     }
 
     /// Whether sending is paused.
@@ -466,18 +473,6 @@ impl Outbox {
             if let Some(message) = self.retained.get_mut(&mid) {
                 message.maybe_accepted = true;
             }
-        }
-    }
-
-    /// Readdresses a direct message from a nickname to the account that the server found for it. A
-    /// retry then can't reach someone who has taken the nickname since.
-    pub(super) fn resolve(&mut self, mid: Mid, account: AccountId) {
-        if let Some(message) = self.retained.get_mut(&mid)
-            && matches!(message.to, Target::Nick(_))
-        {
-            message.to = Target::Account(account);
-            let nth = message.nth;
-            self.journal_queue.add(|| JournalRecord::Meant { nth, account });
         }
     }
 

@@ -215,6 +215,8 @@ impl Client {
             self.give_up_rejected_message(refused, detail);
         } else if self.rereads.expects(request) {
             self.give_up_rejected_refetch(&refused);
+        } else if self.lookups.contains_key(&request) {
+            self.on_lookup_refused(refused, detail);
         } else {
             self.give_up_rejected_request(refused, detail);
         }

@@ -338,6 +338,9 @@ impl Client {
             Item::Rooms(list) => {
                 self.answer_part(list.request, list.more, Answer::Rooms(list));
             }
+            Item::Participants(users) if self.lookups.contains_key(&users.request) => {
+                self.on_recipient_found(&users);
+            }
             Item::Participants(users) => {
                 self.answer_part(users.request, users.more, Answer::Who(users));
             }

@@ -32,6 +32,7 @@ mod message_updates;
 mod model;
 mod outbox;
 mod api;
+mod recipients;
 mod rejections;
 mod refetch;
 mod rooms;
