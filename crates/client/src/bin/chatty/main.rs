@@ -147,9 +147,12 @@ async fn run(mut args: Args) -> Result<(), Trouble> {
         _ => {}
     }
 
-    execute(&context, secret).await?;
+    let result = execute(&context, secret).await;
+    if result.is_ok() {
+        context.warn_if_only_stored().await;
+    }
     context.end().await;
-    Ok(())
+    result
 }
 
 /// Whether a link's secret resets a password. `accept` opens both such links and invitations.

@@ -56,7 +56,11 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let mut session = Session::new(chat.clone(), cluster.clone());
     session.allows_files = args.allow_files;
     session.report_outbox();
-    event_loop(chat, events, session).await
+    let result = event_loop(chat.clone(), events, session).await;
+
+    // The session still runs after an I/O error. Ending it saves what the next command needs.
+    chat.leave_cluster().await;
+    result
 }
 
 /// Describes the rejected messages for the final error.

@@ -110,14 +110,26 @@ impl CommandContext {
         }
     }
 
-    /// Ends the session, if the command has started one. It first waits briefly for the command's
-    /// changes to be replicated, and warns if they are still stored on only one server.
+    /// Makes a session that the command has started by itself end with the command.
+    pub fn adopt(&self, chat: &Chat) {
+        self.chat.get_or_init(|| chat.clone());
+    }
+
+    /// Waits briefly for the command's changes to be replicated, and warns if they are still stored
+    /// on only one server.
+    pub async fn warn_if_only_stored(&self) {
+        if let Some(chat) = self.chat.get()
+            && chat.change_level().await == Ok(Level::Stored)
+        {
+            note(STORED_WARNING);
+        }
+    }
+
+    /// Ends the session, if the command has one. That saves what the next command needs in order to
+    /// see this one's effects, so it is also needed after a failure. The account and its memberships
+    /// remain.
     pub async fn end(&self) {
         if let Some(chat) = self.chat.get() {
-            if chat.change_level().await == Ok(Level::Stored) {
-                note(STORED_WARNING);
-            }
-            // This only closes the session. The account and its memberships remain.
             chat.leave_cluster().await;
         }
     }

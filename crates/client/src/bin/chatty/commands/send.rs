@@ -53,7 +53,9 @@ const SENT_LATER: &str = "; do not repeat the message: the next `send` with this
 /// server answers.
 async fn start_session(context: &CommandContext) -> Result<(Chat, Events), Trouble> {
     let options = context.args.options(Answers::Anywhere, ACK_TIMEOUT)?;
-    Ok(crate::commands::waiting::start(&context.cluster, options).await?)
+    let (chat, events) = crate::commands::waiting::start(&context.cluster, options).await?;
+    context.adopt(&chat);
+    Ok((chat, events))
 }
 
 /// Builds a message's extras from the arguments: what it replies to, whether it stays in its
@@ -223,12 +225,12 @@ impl RestoredMessages {
     }
 
     /// Ends the session, which writes the outbox. Meanwhile, prints the answers that still arrive
-    /// for restored messages.
+    /// for restored messages, and the session's problems.
     async fn end_session(&mut self, out: Printer, events: &mut Events) -> Result<(), Trouble> {
         let chat = self.chat.clone();
         let report = async {
             while let Some(event) = events.next().await {
-                self.on_event(out, &event)?;
+                self.on_any_event(out, &event)?;
             }
             Ok(())
         };
@@ -278,7 +280,8 @@ async fn send_text(
     let text = read_text(text).await?;
     let (chat, mut events) = start_session(context).await?;
     let mut restored = RestoredMessages::announce(&chat);
-    let extras = resolve_extras(&chat, &to, extras).await?;
+    let extras = resolve_extras(&chat, &to, extras).await;
+    let extras = extras.inspect_err(|_| printer::note_ready_events(&mut events))?;
 
     let sending = send_and_check_room(&chat, &to, &text, level, extras);
     let sending = tokio::time::timeout(ACK_TIMEOUT, sending);
@@ -340,6 +343,7 @@ async fn send_text(
     }
 
     restored.wait_for_answers(out, &mut events).await?;
+    printer::note_ready_events(&mut events);
     chat.leave_cluster().await;
     match restored.unsent_count() {
         0 => Ok(()),
@@ -602,7 +606,8 @@ pub async fn stdin(
     let to = target(room)?;
     let out = context.out;
     let (chat, mut events) = start_session(context).await?;
-    let extras = resolve_extras(&chat, &to, extras).await?;
+    let extras = resolve_extras(&chat, &to, extras).await;
+    let extras = extras.inspect_err(|_| printer::note_ready_events(&mut events))?;
     tokio::spawn(warn_if_room_is_new(chat.clone(), to.clone()));
 
     let (line_sender, mut input) = mpsc::channel(INPUT_CHANNEL_CAPACITY);

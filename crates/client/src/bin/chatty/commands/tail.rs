@@ -120,7 +120,7 @@ async fn open_rooms(
     let mut options = context.args.options(Answers::Anywhere, TIMEOUT)?;
     // Receive direct messages too. The session is unattended, so they stay unread for the user.
     options.direct = Direct::Take;
-    let (chat, events) =
+    let (chat, mut events) =
         crate::commands::waiting::start_unattended(&context.cluster, options).await?;
     chat.attached().await?;
 
@@ -133,7 +133,8 @@ async fn open_rooms(
             continue;
         }
 
-        let opened = chat.watch(room, u32::try_from(last).unwrap_or(u32::MAX)).await?;
+        let opened = chat.watch(room, u32::try_from(last).unwrap_or(u32::MAX)).await;
+        let opened = opened.inspect_err(|_| printer::note_ready_events(&mut events))?;
         // A room may have several names, and so be open already.
         if room_names.contains_key(&opened.room.id) {
             continue;

@@ -13,7 +13,9 @@ use std::io::{ErrorKind, IsTerminal as _, Write as _};
 
 use chatty_client::Chat;
 use chatty_client::sanitize;
-use chatty_client::{Attached, DetailedMessage, Event, Happening, LostWhy, Message, Rejoin, What};
+use chatty_client::{
+    Attached, DetailedMessage, Event, Events, Happening, LostWhy, Message, Rejoin, What,
+};
 use chatty_protocol::event::Retention;
 use chatty_protocol::features::cause::Cause;
 use chatty_protocol::id::{AccountId, ServerName};
@@ -349,6 +351,13 @@ pub fn note_event(event: &Event) {
             print_error(&format!("unsent messages are no longer saved to disk: {reason}"))
         }
         _ => {}
+    }
+}
+
+/// Prints the notes for the events that have arrived, when a command will read no more of them.
+pub fn note_ready_events(events: &mut Events) {
+    while let Some(event) = events.next_ready() {
+        note_event(&event);
     }
 }
 
