@@ -320,6 +320,11 @@ impl Chat {
             .with_learned_servers(learned)
             .with_identity(account.file());
 
+        if !sign_in.ignores_stored_account() {
+            let earlier_writes = std::mem::take(&mut account.earlier_writes);
+            driver.with(|client, _now| client.expect_writes(earlier_writes));
+        }
+
         // The account's other programs may have left restrictions that are not replicated yet. This
         // session takes them along to its server. Their journal has no messages, hence no tickets.
         if let Some(restrictions) = account.take_new_restrictions() {

@@ -9,7 +9,7 @@
 //!
 //! These files may appear beside `ann.id`:
 //!
-//! - `ann.id.lock` is that lock.
+//! - `ann.id.lock` is that lock. It is also held while a session updates the file.
 //! - `ann.id.room` reserves disk space while the account is being created.
 //! - `ann.id.before`, `ann.id.before2` and so on back up the accounts that a login has replaced.
 //! - `ann.device` holds a random tag for this installation.
@@ -21,7 +21,9 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use chatty_protocol::client::OwnWrites;
 use chatty_protocol::id::AccountId;
+use chatty_protocol::time::Key;
 use chatty_protocol::token::Token;
 use chatty_protocol::types::strings::hex;
 use serde::{Deserialize, Serialize};
@@ -33,6 +35,10 @@ use crate::private_files;
 const ACCOUNT_BYTES_MAX: usize = 4096;
 /// How often a process checks whether another one has finished creating the account.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// How long an update waits for those of other processes. One of them may be frozen.
+const UPDATE_WAIT_MAX: Duration = Duration::from_secs(1);
+/// How often a waiting update tries the lock.
+const UPDATE_POLL_INTERVAL: Duration = Duration::from_millis(1);
 /// The suffix of the file that reserves disk space until a new account is saved.
 const RESERVATION_SUFFIX: &str = "room";
 /// The number of random bytes in a device tag. Each is written as two hexadecimal digits.
@@ -60,12 +66,15 @@ pub struct Kept {
     pub account: AccountId,
     /// The token, in hexadecimal digits.
     token: String,
+    /// The keys of the latest writes by the programs that use this file. See [`OwnWrites`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    writes: Vec<String>,
 }
 
 impl Kept {
     /// Creates a record from an account and its token.
     pub fn new(account: AccountId, token: &[u8]) -> Self {
-        Self { account, token: hex::encode(token) }
+        Self { account, token: hex::encode(token), writes: Vec::new() }
     }
 
     /// Parses an account's file. Returns `None` if it is invalid.
@@ -78,6 +87,17 @@ impl Kept {
     /// The token, decoded to bytes.
     pub fn token(&self) -> Vec<u8> {
         hex::decode(&self.token).unwrap_or_default()
+    }
+
+    /// The latest writes by the programs that use this file. An invalid key is skipped.
+    pub(crate) fn writes(&self) -> OwnWrites {
+        self.writes.iter().filter_map(|key| key.parse::<Key>().ok()).collect()
+    }
+
+    /// Adds writes to those that are recorded.
+    pub(crate) fn add_writes(&mut self, added: &OwnWrites) {
+        let all: OwnWrites = self.writes().keys().chain(added.keys()).collect();
+        self.writes = all.keys().map(|key| key.to_string()).collect();
     }
 }
 
@@ -218,6 +238,22 @@ impl IdentityFile {
     /// Takes the lock for creating the account. Returns `None` if another process holds it.
     fn try_lock(&self) -> Result<Option<File>, IdentityError> {
         private_files::lock(&self.beside("lock")).map_err(|error| self.io_error(error))
+    }
+
+    /// Takes the lock for reading and then replacing the file, so that concurrent updates don't undo
+    /// each other. Returns `None` if that fails or takes too long. The update should then go ahead,
+    /// because it may have the only valid token.
+    pub(crate) fn lock_for_update(&self) -> Option<File> {
+        // Programs that reach the file through different symbolic links need the same lock.
+        let target = Self(self.0.canonicalize().ok()?);
+        let began = Instant::now();
+        loop {
+            let lock = target.try_lock().ok()?;
+            if lock.is_some() || began.elapsed() >= UPDATE_WAIT_MAX {
+                return lock;
+            }
+            std::thread::sleep(UPDATE_POLL_INTERVAL);
+        }
     }
 
     /// Reserves disk space for [`Self::save`]. An account that cannot be saved is lost along with

@@ -38,6 +38,7 @@ mod room_ref;
 mod nick;
 mod rejection;
 mod outbox;
+mod own_writes;
 mod reasons;
 mod recipients;
 mod refetch;
@@ -73,6 +74,8 @@ pub use io::{
 pub use journal::JournalRecord as Note;
 pub use journal::{Journal, JournalRecord, Waiting};
 pub use outbox::{DRAFTS_MAX, WINDOW_MAX};
+#[doc(hidden)]
+pub use own_writes::OwnWrites;
 pub use reasons::Refusals;
 #[doc(hidden)]
 pub use request::ClientRequest as Ask;
@@ -178,6 +181,10 @@ pub struct Client {
     lookups: BTreeMap<RequestId, String>,
     /// The answered requests, such as edits, whose effect is not replicated yet.
     changes: UnreplicatedChanges,
+    /// The messages and changes that servers have accepted from this client.
+    own_writes: OwnWrites,
+    /// The writes of the account's earlier clients, until they have been checked at a server.
+    expected_writes: OwnWrites,
     /// The unreplicated bans and other restrictions that go along to the next server.
     restrictions: Restrictions,
     /// The refetches in progress, which read entries that the server dropped for this client.
@@ -249,6 +256,8 @@ impl Client {
             requests: PendingRequests::default(),
             lookups: BTreeMap::new(),
             changes: UnreplicatedChanges::default(),
+            own_writes: OwnWrites::default(),
+            expected_writes: OwnWrites::default(),
             restrictions,
             rereads: Refetches::default(),
             updates: SeenUpdates::default(),

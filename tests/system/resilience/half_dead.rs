@@ -1,9 +1,12 @@
 //! A server loses its peers or its disk, but still answers its clients. `scripts/dev rounds
 //! half-dead` measures how long they wait.
 
+use std::fs::File;
+
 use chatty_client::{Chat, Cluster, Event, Events, IdentityAt, Options, Start};
 use chatty_tests::{
-    Faults, IrcClient, IrcLine, LONG, Terminal, TestCluster, eventually, http_request, texts,
+    Faults, IrcClient, IrcLine, LONG, Terminal, TestCluster, TestUser, eventually, http_request,
+    texts,
 };
 use nix::sys::signal::Signal;
 
@@ -303,4 +306,61 @@ fn outbox_resends_to_the_room_that_a_cut_off_server_has_renamed() {
     ann.ok(&["send", ROOM, "next", "--outbox", &outbox]);
     let has_it = |room| format!("{:?}", bob.ok(&["history", room])).contains("stored before");
     assert_eq!((has_it("galley"), has_it("pantry")), (true, false));
+}
+
+/// Whether a command says that its server lacks something.
+#[track_caller]
+fn is_warned(user: &TestUser) -> bool {
+    let ran = user.run(&["rooms"]);
+    assert!(ran.status.success(), "{ran:?}");
+    ran.errors.contains(" is missing ")
+}
+
+#[test]
+fn every_command_sees_what_a_finished_one_did_or_says_that_it_does_not() {
+    let cluster = TestCluster::up(3);
+    let faults = Faults::prepare(&cluster);
+    let at_s1 = faults.user("ann").on("s1");
+    let at_s2 = cluster.user("ann").on("s2");
+    at_s1.send(ROOM, "before the cut");
+    cluster.wait_converged();
+    let mut running = at_s2.sender(ROOM);
+    let first = running.send_line("still before the cut");
+    running.replicated(first);
+
+    faults.partition(&["s1", "ann"], &["s2", "s3"]);
+    at_s1.ok(&["send", ROOM, "stranded", "--level", "stored"]);
+
+    // This program saves a token of s2, which knows nothing of that message. So does each command.
+    let second = running.send_line("with the majority");
+    running.replicated(second);
+    assert!(running.finish().success(), "{}", running.stderr());
+    assert!(is_warned(&at_s2));
+    assert!(is_warned(&at_s2));
+
+    faults.heal();
+    cluster.wait_converged();
+    assert!(!is_warned(&at_s2));
+    assert!(at_s2.history(ROOM).contains(&"stranded".to_owned()));
+}
+
+#[test]
+fn change_by_a_command_that_then_failed_is_reported_as_missing() {
+    let cluster = TestCluster::up(3);
+    let faults = Faults::prepare(&cluster);
+    let at_s1 = faults.user("ann").on("s1");
+    let at_s2 = cluster.user("ann").on("s2");
+    at_s1.ok(&["join", "deck"]);
+    cluster.wait_converged();
+    assert!(!is_warned(&at_s2));
+
+    // The command sets the topic, and then can't print it.
+    faults.partition(&["s1", "ann"], &["s2", "s3"]);
+    let full = File::create("/dev/full").expect("the device exists");
+    let ran = at_s1.command(&["topic", "deck", "wet paint"]).stdout(full).output();
+    assert!(!ran.expect("chatty runs").status.success());
+
+    // The first warning comes from the token, and the second from the recorded write.
+    assert!(is_warned(&at_s2));
+    assert!(is_warned(&at_s2));
 }

@@ -544,5 +544,6 @@ change-of-user = { $change } ({ $nick })
 change-lost = das ging bei einem Serverausfall verloren; wiederhole es, wenn du es noch möchtest: { $change }
 messages-held-back = ein kürzlicher Bann oder eine Zugriffsänderung gilt erst, wenn dein letzter Server zurück ist; deine Nachrichten danach werden erst dann zugestellt
 changes-held-back = deine letzten Bearbeitungen, Löschungen und Reaktionen werden erst zugestellt, wenn dein letzter Server zurück ist
+earlier-writes-missing = auf { $server } fehlen einige deiner letzten Nachrichten oder Änderungen; wenn sie nicht ankommen, führe `chatty health` aus
 room-not-known-yet = diesem Server fehlen einige neue Änderungen; wenn du gerade zu { $name } hinzugefügt wurdest, tritt erneut bei, sobald dein letzter Server zurück ist
 message-held-back = ein kürzlicher Bann oder eine Zugriffsänderung gilt auf diesem Server nicht; prüfe, wer das lesen kann, bevor du es erneut sendest

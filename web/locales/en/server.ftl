@@ -594,5 +594,6 @@ change-of-user = { $change } ({ $nick })
 change-lost = this was lost in a server failure, so do it again if you still want it: { $change }
 messages-held-back = a recent ban or change of access is not in force until your last server is back; the messages that you sent after it will only be delivered then
 changes-held-back = your recent edits, deletions and reactions will only be delivered when your last server is back
+earlier-writes-missing = { $server } is missing some of your recent messages or changes; if they don't arrive, run `chatty health`
 room-not-known-yet = this server lacks some recent changes; if you have just been added to { $name }, join it again when your last server is back
 message-held-back = a recent ban or change of access is not in force on this server; check who can read this before you send it again

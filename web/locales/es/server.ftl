@@ -568,5 +568,6 @@ change-of-user = { $change } ({ $nick })
 change-lost = esto se perdió por el fallo de un servidor, así que repítelo si aún lo quieres: { $change }
 messages-held-back = un veto o cambio de acceso reciente no se aplica hasta que vuelva tu último servidor; los mensajes que enviaste después solo se entregarán entonces
 changes-held-back = tus ediciones, eliminaciones y reacciones recientes solo se entregarán cuando vuelva tu último servidor
+earlier-writes-missing = a { $server } le faltan algunos de tus mensajes o cambios recientes; si no llegan, ejecuta `chatty health`
 room-not-known-yet = a este servidor le faltan algunos cambios recientes; si te acaban de añadir a { $name }, vuelve a unirte cuando regrese tu último servidor
 message-held-back = un veto o cambio de acceso reciente no se aplica en este servidor; comprueba quién puede leer esto antes de volver a enviarlo

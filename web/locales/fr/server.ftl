@@ -548,5 +548,6 @@ change-of-user = { $change } ({ $nick })
 change-lost = ceci a été perdu lors de la panne d’un serveur, refaites-le si vous le souhaitez toujours : { $change }
 messages-held-back = un bannissement ou un changement d’accès récent ne s’appliquera qu’au retour de votre dernier serveur ; les messages que vous avez envoyés ensuite ne seront remis qu’à ce moment
 changes-held-back = vos modifications, suppressions et réactions récentes ne seront remises qu’au retour de votre dernier serveur
+earlier-writes-missing = il manque à { $server } certains de vos messages ou changements récents ; s’ils n’arrivent pas, lancez `chatty health`
 room-not-known-yet = il manque des changements récents à ce serveur ; si l’on vient de vous ajouter à { $name }, rejoignez-le de nouveau au retour de votre dernier serveur
 message-held-back = un bannissement ou un changement d’accès récent ne s’applique pas sur ce serveur ; vérifiez qui peut lire ceci avant de le renvoyer

@@ -11,12 +11,13 @@
 //! - When the account is renamed, its file is *copied*, so that it is found under the new nickname
 //!   too. The copies need the newer tokens as well.
 //! - When the user logs in to another account, the previous one is moved to a backup file.
-//! - Other processes use the same files, and a login that they have saved must not be overwritten.
+//! - Other processes use the same files. A login that they have saved must not be overwritten, and
+//!   neither must their record of what they wrote, which later sessions look for at their servers.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use chatty_protocol::client::{Client, ClientEvent, Journal};
+use chatty_protocol::client::{Client, ClientEvent, Journal, OwnWrites};
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::check_nick;
 
@@ -41,6 +42,10 @@ pub(crate) struct Account {
     /// The token that this process last read from the account file or saved there. It is empty for
     /// a new account.
     pub(crate) token: Vec<u8>,
+    /// What earlier sessions had written, according to the account file when this one started.
+    pub(crate) earlier_writes: OwnWrites,
+    /// The writes of this session that it has saved in the account file.
+    saved_writes: OwnWrites,
     /// The ID of the account that `token` is for. `None` until a new account is first saved.
     pub(crate) id: Option<AccountId>,
     /// The nickname to request from the server on attaching, if any.
@@ -87,6 +92,8 @@ impl Account {
             file,
             cluster: is_found_by_nick.then(|| cluster.clone()),
             token: Vec::new(),
+            earlier_writes: OwnWrites::default(),
+            saved_writes: OwnWrites::default(),
             id: None,
             requested_nick: Some(nick),
             creation_lock: None,
@@ -107,6 +114,7 @@ impl Account {
             Found::None(lock) => account.creation_lock = Some(lock),
             Found::Account(stored) => {
                 account.token = stored.token();
+                account.earlier_writes = stored.writes();
                 account.id = Some(stored.account);
                 account.restrictions = Some(SharedRestrictions::of(
                     stored.account,
@@ -155,14 +163,14 @@ impl Account {
         self.file.clone()
     }
 
-    /// Saves the client's newest token and its restrictions. If the client has logged in to another
-    /// account than the stored one, returns the backup file to which the stored one was moved.
+    /// Saves the client's newest token, its writes and its restrictions. If the client has logged in
+    /// to another account than the stored one, returns the backup file to which that one was moved.
     pub(crate) fn save(&mut self, client: &Client) -> Result<Option<PathBuf>, IdentityError> {
         self.saved_at = Instant::now();
         self.save_restrictions(client);
 
         let Some(account) = client.account() else { return Ok(None) };
-        self.store_token(account, client.token())
+        self.store(account, client.token(), client.own_writes())
     }
 
     /// Shares the client's restrictions with the account's other programs. If that fails, the next
@@ -175,15 +183,17 @@ impl Account {
         }
     }
 
-    /// Writes the session's account and token to the account file and its copies, unless that would
-    /// undo a change by another process. Returns the backup file, as [`Self::save`] does.
-    fn store_token(
+    /// Saves the session's account, token and writes in the account file and its copies, without
+    /// undoing a change by another process. Returns the backup file, as [`Self::save`] does.
+    fn store(
         &mut self,
         account: AccountId,
         token: &[u8],
+        writes: &OwnWrites,
     ) -> Result<Option<PathBuf>, IdentityError> {
         let Some(file) = &self.file else { return Ok(None) };
-        if token == self.token {
+        let has_new_writes = *writes != self.saved_writes;
+        if token == self.token && !has_new_writes {
             return Ok(None);
         }
 
@@ -193,13 +203,22 @@ impl Account {
             return Ok(None);
         }
 
+        // The creator of an account has the lock already.
+        let _lock = if is_new_account { None } else { file.lock_for_update() };
+
         // Another process has logged in to a different account in this file.
         let is_same_account = self.id == Some(account);
         if is_same_account && file.stores_other_account(account) {
             return Ok(None);
         }
 
+        let stored = file.load().ok().flatten().filter(|stored| stored.account == account);
         if self.is_superseded_in(file, token) {
+            if has_new_writes && let Some(mut stored) = stored {
+                stored.add_writes(writes);
+                file.save(&stored)?;
+                self.saved_writes.clone_from(writes);
+            }
             return Ok(None);
         }
 
@@ -211,7 +230,11 @@ impl Account {
             self.copies.clear();
         }
 
-        let contents = Kept::new(account, token);
+        let mut contents = Kept::new(account, token);
+        contents.add_writes(writes);
+        if let Some(stored) = stored {
+            contents.add_writes(&stored.writes());
+        }
         file.save(&contents)?;
         for copy in &self.copies {
             if !copy.stores_other_account(account) {
@@ -226,6 +249,7 @@ impl Account {
         }
         self.id = Some(account);
         self.token = token.to_vec();
+        self.saved_writes.clone_from(writes);
         self.creation_lock = None;
         Ok(backup)
     }
@@ -332,6 +356,9 @@ fn lookup_key(identity: &IdentityAt, nick: &str, is_nick_chosen: bool) -> String
 
 #[cfg(test)]
 mod tests {
+    use chatty_protocol::id::Origin;
+    use chatty_protocol::time::Key;
+
     use super::*;
 
     /// A guest whose account is stored in the first file, with a copy in the second.
@@ -344,6 +371,8 @@ mod tests {
             state_folder: None,
             cluster: None,
             token: b"guest".to_vec(),
+            earlier_writes: OwnWrites::default(),
+            saved_writes: OwnWrites::default(),
             id: Some(id),
             requested_nick: None,
             creation_lock: None,
@@ -363,17 +392,37 @@ mod tests {
         let stored = || files.each_ref().map(|file| file.load().unwrap().unwrap());
         let [guest_id, ann] = [1, 2].map(AccountId::new);
         let mut account = guest(guest_id, files.clone());
-        account.store_token(guest_id, b"newer").unwrap();
+        account.store(guest_id, b"newer", &OwnWrites::default()).unwrap();
         let after_own_save = stored();
 
         // Another process logs in as Ann, in both files.
         files.iter().for_each(|file| file.save(&Kept::new(ann, b"ann")).unwrap());
-        account.store_token(guest_id, b"newest").unwrap();
+        account.store(guest_id, b"newest", &OwnWrites::default()).unwrap();
         let after_login = stored();
         std::fs::remove_dir_all(&folder).unwrap();
 
         assert_eq!(after_own_save, [&b"newer"[..]; 2].map(|token| Kept::new(guest_id, token)));
         assert_eq!(after_login, [&b"ann"[..]; 2].map(|token| Kept::new(ann, token)));
+    }
+
+    #[test]
+    fn concurrent_sessions_keep_each_others_writes() {
+        let folder = std::env::temp_dir().join(format!("chatty-writes-{}", std::process::id()));
+        std::fs::create_dir_all(&folder).unwrap();
+        let files = ["me.id", "other.id"].map(|name| IdentityFile::new(folder.join(name)));
+        let id = AccountId::new(1);
+        let mut first = guest(id, files.clone());
+        let mut second = guest(id, files.clone());
+        let keys = [1, 2].map(|log| Key { origin: Origin::new(log), seq: 1, ..Key::MIN });
+
+        // The first session's server has died before it could issue another token.
+        first.store(id, b"guest", &OwnWrites::from_iter([keys[0]])).unwrap();
+        second.store(id, b"newer", &OwnWrites::from_iter([keys[1]])).unwrap();
+        let stored = files[0].load().unwrap().unwrap();
+        std::fs::remove_dir_all(&folder).unwrap();
+
+        assert_eq!(stored.token(), b"newer");
+        assert_eq!(stored.writes(), OwnWrites::from_iter(keys));
     }
 
     #[test]
@@ -383,7 +432,8 @@ mod tests {
         let file = |name: &str| IdentityFile::new(folder.join(name));
         let [guest_id, ann] = [1, 2].map(AccountId::new);
         let mut account = guest(guest_id, ["me.id", "other.id"].map(file));
-        let backups = [&b"ann"[..], b"later"].map(|token| account.store_token(ann, token).unwrap());
+        let backups = [&b"ann"[..], b"later"]
+            .map(|token| account.store(ann, token, &OwnWrites::default()).unwrap());
         let stored = ["me.id", "other.id", "me.id.before"].map(|name| file(name).load().unwrap());
         std::fs::remove_dir_all(&folder).unwrap();
 
@@ -401,8 +451,9 @@ mod tests {
         let [guest_id, ann, bob] = [1, 2, 3].map(AccountId::new);
         let mut account = guest(guest_id, ["me.id", "other.id"].map(file));
         let logins = [(ann, b"1"), (bob, b"2"), (ann, b"3"), (bob, b"4")];
-        let backups =
-            logins.map(|(next, token)| account.store_token(next, token).unwrap().unwrap());
+        let backups = logins.map(|(next, token)| {
+            account.store(next, token, &OwnWrites::default()).unwrap().unwrap()
+        });
         let stored = ["before", "before2", "before3"]
             .map(|name| file(&format!("me.id.{name}")).load().unwrap().unwrap().account);
         std::fs::remove_dir_all(&folder).unwrap();

@@ -87,8 +87,11 @@ impl Client {
         let ChangeStatus { mid, key, level } = status;
 
         // The first status has no level. It only says that the server has accepted the change.
-        if level.is_none() && !self.changes.by_mid.contains_key(&mid) {
-            self.track_change(mid, key);
+        if level.is_none() {
+            self.own_writes.insert(key);
+            if !self.changes.by_mid.contains_key(&mid) {
+                self.track_change(mid, key);
+            }
         }
 
         // A change can write several events, and only the last one counts. Within one server's log

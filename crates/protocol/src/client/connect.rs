@@ -348,6 +348,10 @@ impl Client {
         let outage = self.lost_at.take().map(|lost_at| now.since(lost_at));
         // `stale` counts the events that the client has seen and this server lacks.
         let is_server_behind = !welcome.stale.is_empty();
+        if is_server_behind {
+            // The application reports that, and one warning is enough.
+            self.expected_writes = super::OwnWrites::default();
+        }
         self.emit(ClientEvent::Attached(Attached {
             server: welcome.server,
             addr,

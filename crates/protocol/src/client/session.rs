@@ -299,6 +299,7 @@ impl Client {
                 // A server accepts messages again, so the next time that none does is news.
                 self.hold_reported = false;
                 self.advance_cursor(now, sent.key);
+                self.own_writes.insert(sent.key);
                 // A retry of a direct message must go to this account, even if its nickname
                 // changes.
                 if let Some(recipient) = sent.to {
@@ -351,7 +352,7 @@ impl Client {
                 let more = status.more;
                 self.answer_part(request, more, Answer::Status(Box::new(status)));
             }
-            Item::Token(token) => self.on_token(token),
+            Item::Token(token) => self.on_token(now, token),
             Item::Gap(gap) => self.on_gap(now, gap),
             Item::Leaving(moving) => return self.on_leaving(now, &moving),
             Item::Pong(pong) => self.on_pong(now, pong),
@@ -501,7 +502,7 @@ impl Client {
     /// Saves a new token, with which the client will next attach. The token also comes with a
     /// vector of the events that the server has sent, by which the cursor advances. During a
     /// refetch that has to wait, because some of those events are still missing.
-    fn on_token(&mut self, token: TokenBytes) {
+    fn on_token(&mut self, now: Time, token: TokenBytes) {
         self.token = token.token;
         let Phase::Attached(session) = &mut self.phase else { return };
         let mut confirmed = token.vector;
@@ -513,6 +514,7 @@ impl Client {
             self.base.join(&confirmed);
             self.cursor.join(&confirmed);
             self.rooms.covered();
+            self.check_expected_writes(now);
         } else {
             self.rereads.hold(confirmed);
         }

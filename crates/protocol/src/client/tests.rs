@@ -31,6 +31,7 @@ mod restrictions;
 mod message_updates;
 mod model;
 mod outbox;
+mod own_writes;
 mod api;
 mod recipients;
 mod rejections;
