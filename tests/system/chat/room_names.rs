@@ -164,6 +164,19 @@ fn terminal_explains_how_to_undo_mistyped_room() {
 }
 
 #[test]
+fn new_private_room_is_closed_to_outsiders_from_the_start() {
+    let cluster = TestCluster::up(1);
+    let [ann, eve] = ["ann", "eve"].map(|nick| cluster.user(nick));
+    let made = ann.ok(&["new", "payroll", "--private"]);
+    assert_eq!((&made[0]["type"], &made[0]["room"]), (&"made".into(), &"payroll".into()));
+
+    ann.send("payroll", "secret");
+    assert_eq!(texts(&ann.ok(&["history", "payroll"])), ["secret"]);
+    let ran = eve.run(&["join", "payroll"]);
+    assert!(!ran.status.success(), "{ran:?}");
+}
+
+#[test]
 fn outsider_cannot_capture_private_room_via_former_name() {
     let cluster = TestCluster::up(1);
     let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.user(nick));

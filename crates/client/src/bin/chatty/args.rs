@@ -100,6 +100,9 @@ pub enum Command {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
+        /// Make it private from the start, so that it never merges with another room of that name.
+        #[arg(long)]
+        private: bool,
     },
     /// Rename a room.
     ///

@@ -177,7 +177,9 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
             commands::run::join(context, room, key.as_deref(), *last).await
         }
         Some(Command::Leave { room }) => commands::run::leave(context, room).await,
-        Some(Command::New { room }) => commands::rooms::create(context, room).await,
+        Some(Command::New { room, private }) => {
+            commands::rooms::create(context, room, *private).await
+        }
         Some(Command::Rename { room, new: new_name }) => {
             commands::rooms::rename(context, room, new_name).await
         }

@@ -15,10 +15,17 @@ use crate::commands::run::{CommandContext, require_room};
 use crate::output::json::DoneObject;
 
 /// Runs `new`, which creates a room.
-pub async fn create(context: &CommandContext, room: &str) -> Result<(), Trouble> {
+pub async fn create(context: &CommandContext, room: &str, is_private: bool) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
-    chat.make_room(room).await?;
-    let object = DoneObject { kind: "made", room: Some(room), ..Default::default() };
+    let room = &if is_private {
+        // The room gets a suffix if another one has taken the name at the same moment.
+        chat.group(Some(room), &[]).await?
+    } else {
+        chat.make_room(room).await?;
+        room.to_owned()
+    };
+
+    let object = DoneObject { kind: "made", room: Some(room.as_str()), ..Default::default() };
     context.out.print(&object, |_| format!("created {}", sanitize::one_line(room)))
 }
 
