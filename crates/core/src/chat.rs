@@ -318,12 +318,16 @@ impl Chat {
         outcome: Outcome,
         committed: &Committed,
     ) {
-        // These three need the state from before the event.
+        // These four need the state from before the event.
         let merged_read_state = self.merged_read_state(&entry.event);
         let gateway_before = GatewayContext::new(self, node, now).before_event(entry);
         let modes_before = ModesBefore::of(self, node.clock.client_time_ms(now), &entry.event);
+        let members_before = self.before_voiding(entry);
 
         let applied = self.state.apply(entry.log, &entry.event);
+        if let Some(members) = members_before {
+            self.after_voiding(node, now, entry, &members);
+        }
         if let Some(before) = gateway_before {
             GatewayContext::new(self, node, now).after_event(entry, before);
         }

@@ -176,6 +176,8 @@ mod seeded {
         /// A private group is identified by its name, so unrelated groups created elsewhere merge
         /// with it.
         GroupsMeet = "groups-meet",
+        /// Those who joined a competing creation of a private room become its members.
+        CompetingCreationCounts = "competing-creation-counts",
         /// The owner moderates the group conversations that they are in.
         ConversationHasModerators = "conversation-has-moderators",
         /// The cancellation of a scheduled message is confirmed before it is on every server of the

@@ -337,6 +337,7 @@ closed-identity-lost = die importierte Identität, durch die du Mitglied warst, 
 closed-not-owner = der Raum ist privat und der Chat gehört dir nicht mehr
 closed-not-moderator = du hast den Raum verlassen und moderierst ihn nicht mehr
 closed-created-twice = der Raum ist privat und jemand hat ihn vor dir erstellt
+closed-name-contested = jemand anderes hat während eines Netzwerkausfalls einen privaten Raum mit demselben Namen erstellt, und du bist dort kein Mitglied
 webhook-no-failover = Jede dieser URLs kann zeitweise ausfallen. Bitte einen Admin um eine Adresse, die immer funktioniert.
 away-reason-invalid = der Grund darf keine Zeilenumbrüche oder Steuerzeichen enthalten
 search-busy = die Suche ist ausgelastet; versuche es erneut

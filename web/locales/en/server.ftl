@@ -377,6 +377,7 @@ closed-identity-lost = the imported identity that made you a member is no longer
 closed-not-owner = the room is private, and you no longer own the chat
 closed-not-moderator = you left the room and are no longer its moderator
 closed-created-twice = the room is private, and someone else created it first
+closed-name-contested = someone else created a private room with the same name during a network outage, and you are not a member of it
 webhook-no-failover = Each of these URLs may be unavailable at times. Ask an administrator for one address that always works.
 away-reason-invalid = the reason can't contain line breaks or control characters
 search-busy = search is busy; try again

@@ -358,6 +358,7 @@ closed-identity-lost = la identidad importada por la que eras miembro ya no es t
 closed-not-owner = la sala es privada y el chat ya no es tuyo
 closed-not-moderator = saliste de la sala y ya no la moderas
 closed-created-twice = la sala es privada y otra persona la creó antes
+closed-name-contested = otra persona creó una sala privada con el mismo nombre durante un corte de red, y no eres miembro de ella
 webhook-no-failover = Cualquiera de estas URL puede dejar de estar disponible a veces. Pide a un administrador una dirección que funcione siempre.
 away-reason-invalid = el motivo no puede contener saltos de línea ni caracteres de control
 search-busy = la búsqueda está saturada; inténtalo de nuevo

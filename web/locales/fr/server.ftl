@@ -341,6 +341,7 @@ closed-identity-lost = l’identité importée qui faisait de vous un membre ne 
 closed-not-owner = le salon est privé et vous n’êtes plus propriétaire du chat
 closed-not-moderator = vous avez quitté le salon et ne le modérez plus
 closed-created-twice = le salon est privé et quelqu’un l’a créé avant vous
+closed-name-contested = quelqu’un d’autre a créé un salon privé du même nom pendant une coupure de réseau, et vous n’en êtes pas membre
 webhook-no-failover = Chacune de ces URL peut être indisponible par moments. Demandez à un administrateur une adresse qui fonctionne toujours.
 away-reason-invalid = le motif ne peut pas contenir de sauts de ligne ni de caractères de contrôle
 search-busy = la recherche est surchargée ; réessayez

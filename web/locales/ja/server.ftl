@@ -346,6 +346,7 @@ closed-identity-lost = メンバー資格の元になったインポート済み
 closed-not-owner = ルームは非公開で、あなたはチャットのオーナーではなくなりました
 closed-not-moderator = ルームから退出済みで、モデレーターでもなくなりました
 closed-created-twice = このルームは、他の人が先に作成した非公開ルームです
+closed-name-contested = ネットワーク障害の間に他の人が同じ名前の非公開ルームを作成しました。あなたはそのルームのメンバーではありません
 webhook-no-failover = これらのURLは一時的に使えなくなることがあります。常に使えるアドレスを管理者に依頼してください。
 away-reason-invalid = 理由に改行や制御文字は使えません
 search-busy = 検索が混み合っています。もう一度お試しください

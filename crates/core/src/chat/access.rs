@@ -616,8 +616,10 @@ fn denial_reason(
             Denied::BelowLevel(required)
         }
         // The user is an outsider. They learn the required level of a public room, that a listed
-        // private room needs an invitation, and nothing about a hidden private room.
+        // private room needs an invitation, and nothing about a hidden private room, unless they
+        // believe that they have joined it.
         _ if rules.door == Door::Open => Denied::BelowLevel(required),
+        _ if state.has_void_join(room, account) => Denied::VoidJoin,
         _ if rules.listing == Listing::Listed => Denied::Uninvited,
         _ => Denied::Unknown,
     }

@@ -133,6 +133,7 @@ fn register_changed(context: &mut CommitContext<'_>) {
     match kind {
         kinds::SETTINGS => account::settings::changed(context),
         kinds::ROOM | kinds::IMPORTED_ROOM => room::policy::changed(context),
+        kinds::CREATION_MARK => context.on_mark_persisted(),
         kinds::BANS => moderation::ban::changed(context),
         kinds::REPORT => moderation::reports::changed(context),
 

@@ -19,6 +19,7 @@
 //! - `typed.rs`: reading a feature register as a typed value
 //! - `naming.rs`: room names and their resolution
 //! - `membership.rs`: members and founders, taking bans and transfers into account
+//! - `creations.rs`: which writes are void, if a private room was created twice
 //! - `modes.rs` and `masks.rs`: a room's IRC modes, such as its member limit and its ban masks
 //! - `deleted_accounts.rs`: what a deletion removes, and who inherits the account's rooms
 //! - `imported.rs`: imported identities and rooms, and what assigning an identity grants
@@ -31,6 +32,7 @@ mod apps;
 pub(crate) mod authors;
 pub(crate) mod bans;
 pub(crate) mod cluster_settings;
+pub(crate) mod creations;
 mod deleted_accounts;
 pub(crate) mod external;
 pub(crate) mod identities;
@@ -64,8 +66,8 @@ use crate::chat::accounts::cache::AccountCache;
 use crate::chat::accounts::nicknames::NickIndex;
 use crate::chat::registers;
 use crate::chat::registers::{
-    ASSIGNMENT, BANS, IMPORTED_MEMBERS, IMPORTED_USER, OWNER, PERSONAL_INVITATION, PROFILE, ROOM,
-    ROOM_MASKS,
+    ASSIGNMENT, BANS, CREATION_MARK, IMPORTED_MEMBERS, IMPORTED_USER, OWNER, PERSONAL_INVITATION,
+    PRIVATE_CREATION, PROFILE, ROOM, ROOM_MASKS,
 };
 use crate::store::deleted_accounts::{data_subject, deleted_by};
 use crate::store::register::{Membership, Register, RegisterKey, write_of};
@@ -79,6 +81,7 @@ use crate::types::vector::Vector;
 
 use crate::wire::session::ErrorReason;
 use bans::AddressBanIndex;
+use creations::Overruled;
 use deleted_accounts::Heirs;
 use imported::IdentityIndex;
 use masks::MaskIndex;
@@ -94,8 +97,10 @@ pub(crate) type Refusal = (ErrorReason, Text);
 /// The replicated state of all rooms and accounts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct ReplicatedState {
-    /// Every register that has been written.
+    /// The effective value of every register that has one.
     registers: BTreeMap<RegisterKey, Register>,
+    /// The few registers whose value on disk is not the effective one: see `state/creations.rs`.
+    overruled: Overruled,
     /// The message count and digest of each room that holds messages, as they are on disk.
     checksums: BTreeMap<RoomId, RoomChecksum>,
     /// The members of each room.
@@ -218,6 +223,10 @@ impl ReplicatedState {
             return Applied::default();
         }
 
+        if let Some(verdict) = creations::voidable_in(&key).and_then(|room| self.verdict(room)) {
+            return self.write_with_verdict(&verdict, key, value);
+        }
+
         let before = self.registers.get(&key).cloned();
         match self.registers.get_mut(&key) {
             Some(current) => {
@@ -287,7 +296,7 @@ impl ReplicatedState {
             (RegisterKey::Feature(BANS, room, account), _) => {
                 let account = AccountId::new(account);
                 self.reindex_member(room, account);
-                self.address_bans.replace(room, account, before, value);
+                self.address_bans.replace(room, account, before, Some(value));
             }
             (RegisterKey::Feature(ROOM_MASKS, room, subkey), Register::Feature { value, .. }) => {
                 self.masks.update(room, subkey, value);
@@ -305,6 +314,9 @@ impl ReplicatedState {
                     self.deleted_room_count += 1;
                 }
                 applied.renamed_rooms = self.on_room_change(room, subkey);
+            }
+            (RegisterKey::Feature(CREATION_MARK | PRIVATE_CREATION, room, _), _) => {
+                applied.renamed_rooms = self.apply_verdict(room);
             }
             (RegisterKey::Direct(room), Register::Direct { low, high }) => {
                 if is_new {

@@ -21,8 +21,15 @@ pub const CLOSED_NOT_OWNER: &str = "the room is private, and you no longer own t
 pub const CLOSED_NOT_MODERATOR: &str = "you left the room and are no longer its moderator";
 /// Two users created the room concurrently, and the earlier one made it private.
 pub const CLOSED_CREATED_TWICE: &str = "the room is private, and someone else created it first";
+/// The user joined one of two concurrent creations of the room, and the other was made private.
+pub const CLOSED_NAME_CONTESTED: &str = "someone else created a private room with the same name during a network outage, and you are not a member of it";
 /// The warning that comes with a webhook whose URLs each reach only one server.
 pub const WEBHOOK_NO_FAILOVER: &str = "The servers don't share a public name, so a URL works only while its server is up. Ask the operator for one name that leads to all servers.";
+
+/// The translatable form of [`CLOSED_NAME_CONTESTED`], which is also the reason of a refusal.
+pub fn name_contested() -> Text {
+    text!("closed-name-contested", CLOSED_NAME_CONTESTED)
+}
 
 /// The translatable form of the fixed text with this English, or `None` for any other text.
 pub fn find(english: &str) -> Option<Text> {
@@ -34,6 +41,7 @@ pub fn find(english: &str) -> Option<Text> {
         text!("closed-not-owner", CLOSED_NOT_OWNER),
         text!("closed-not-moderator", CLOSED_NOT_MODERATOR),
         text!("closed-created-twice", CLOSED_CREATED_TWICE),
+        name_contested(),
         text!("webhook-no-failover", WEBHOOK_NO_FAILOVER),
     ];
     fixed_texts.into_iter().find(|text| *text == english)

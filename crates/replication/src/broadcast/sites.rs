@@ -152,6 +152,16 @@ impl Broadcast {
                 .all(|disk| disk.all().iter().any(|(log, upto)| self.is_behind_in(*log, *upto)))
     }
 
+    /// Whether any other server, linked or not, has announced events that this disk lacks.
+    #[doc(hidden)]
+    pub fn is_behind_any_server(&self) -> bool {
+        let mut peer_disks = self.members.others().filter_map(|peer| {
+            let disk_id = self.name_holders.get(&peer.name)?.server;
+            self.disks.get(&disk_id)
+        });
+        peer_disks.any(|disk| disk.iter().any(|(log, upto)| self.is_behind_in(*log, *upto)))
+    }
+
     /// Whether this disk has fewer than `upto` events of a log. Imports and forked logs don't
     /// count.
     fn is_behind_in(&self, log: Log, upto: u64) -> bool {

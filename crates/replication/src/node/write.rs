@@ -16,7 +16,7 @@ use chatty_protocol::text;
 use chatty_protocol::types::event::{
     BODY_BYTES_MAX, Body, Boot, Change, EncodedBody, Event, Identity,
 };
-use chatty_protocol::types::id::{AccountId, Log, Mid, Origin, RoomId};
+use chatty_protocol::types::id::{AccountId, EventId, Log, Mid, Origin, RoomId};
 use chatty_protocol::types::time::{Hlc, Key, Now};
 use chatty_protocol::types::translatable::Text;
 
@@ -142,7 +142,7 @@ impl Node {
     ///
     /// `winner` is the timestamp of the register's current value, which is too far ahead for this
     /// server's clock to follow. The override goes to a separate log, and the clock is not
-    /// advanced.
+    /// advanced. Returns the override's ID.
     #[doc(hidden)]
     pub fn append_override(
         &mut self,
@@ -150,7 +150,7 @@ impl Node {
         winner: Hlc,
         identity: Identity,
         body: EncodedBody,
-    ) {
+    ) -> EventId {
         let (log, last_hlc) = match self.overrides {
             Some(overrides) => overrides,
             None => (self.new_log(now), Hlc::default()),
@@ -163,6 +163,7 @@ impl Node {
         let EncodedBody(kind, body) = body;
         let event = Event { seq, hlc, wall_ms: now.wall_ms, room, actor, mid, kind, body };
         self.broadcast.append_to(log, event);
+        EventId { log, seq }
     }
 
     /// Appends a copy of another server's event, and returns the copy's key. The copy keeps the

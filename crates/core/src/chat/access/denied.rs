@@ -9,6 +9,7 @@
 //! The file also has the refusals for rooms that don't exist, or that this server may not have
 //! received yet.
 
+use chatty_protocol::features::fixed_texts::name_contested;
 use chatty_protocol::features::room::flags::archived_reason;
 use chatty_protocol::features::room::policy::{Door, Writers};
 
@@ -113,6 +114,8 @@ pub(crate) enum Denied {
     Unknown,
     /// The room is private but listed in the directory, and the user has not been admitted.
     Uninvited,
+    /// The room is private, and the user has only joined a competing creation of it.
+    VoidJoin,
     /// The user was admitted to the room, but has not joined it yet.
     Unjoined,
     /// The user was kicked or banned. The room's join policy decides whether a kicked user can
@@ -210,6 +213,7 @@ impl Denied {
             Self::Uninvited => {
                 text!("room-is-private", "{name} is private; ask a moderator to add you", name)
             }
+            Self::VoidJoin => name_contested(),
             Self::Unjoined => text!("join-first", "join {name} first", name),
             Self::Removal(removal, join_policy) => removal.to_text(name, *join_policy),
             Self::AddressBanned => text!(
@@ -282,7 +286,7 @@ impl Denied {
             Self::Removal(..) => ErrorReason::Banned,
             // Apart from a kick or a ban, every denial of a post has the same code.
             _ if permission == Permission::Say => ErrorReason::CannotWrite,
-            Self::Unknown | Self::Uninvited => ErrorReason::ByInvitation,
+            Self::Unknown | Self::Uninvited | Self::VoidJoin => ErrorReason::ByInvitation,
             Self::Unjoined => ErrorReason::JoinFirst,
             Self::AddressBanned => ErrorReason::AddressBanned,
             Self::BelowLevel(_) | Self::Writers(Writers::Ops) | Self::SteppedDown => {

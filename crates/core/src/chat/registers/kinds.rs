@@ -27,8 +27,8 @@ use chatty_protocol::features::room::policy::{Door, Listing, Writers};
 use chatty_protocol::features::timeline::pins::Place;
 
 use super::values::{
-    CodeUse, Invitation, Invitee, Position, SentEmails, StoredAddress, StoredApiToken, StoredLink,
-    StoredSubscription,
+    CodeUse, CreationMark, Invitation, Invitee, Position, PrivateCreation, SentEmails,
+    StoredAddress, StoredApiToken, StoredLink, StoredSubscription,
 };
 use super::{Audience, RegisterKind, Revokes, Trailing, TypedKey};
 use crate::chat::accounts::{GuestUsage, LAST_USED, NAME, PASSWORD, StoredDevice};
@@ -485,6 +485,16 @@ registers! {
     USER_GROUP_FALLBACK = 95 since 7, revokes Nothing, notifies [] {
         /// The second group that is paged if this group leaves an alert unacknowledged.
         user_group_fallback(name: &str) at (cluster(), hash(&fold(name))) => Option<Fallback>, Last;
+    }
+    // These two kinds are explained in `state/creations.rs`.
+    CREATION_MARK = 96 since 8, revokes Nothing, notifies [] {
+        /// The creation of the room under which a log writes. `hash` is derived from the log and
+        /// the mark.
+        creation_mark(room: RoomId, hash: u128) at (room, hash) => CreationMark, First;
+    }
+    PRIVATE_CREATION = 97 since 8, revokes RoomAccess, notifies [] {
+        /// The creation of the room that was made private. `log` is the origin of the write.
+        private_creation(room: RoomId, log: u128) at (room, log) => PrivateCreation, First;
     }
 }
 

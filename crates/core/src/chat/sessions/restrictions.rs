@@ -29,7 +29,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::is_restricted;
-use crate::chat::registers::AUDIT;
+use crate::chat::registers::{AUDIT, CREATION_MARK};
 use crate::chat::state::ReplicatedState;
 use crate::node::Node;
 use crate::store::register::{RegisterKey, write_of};
@@ -162,7 +162,10 @@ pub(crate) fn on_persisted(chat: &mut Chat, node: &mut Node, now: Now, batch: &B
         if !chat.restrictions.unreplicated.is_empty() && entry.log == node.own_log() {
             hand_over_to_sender(chat, node, &entry.event);
         }
-        previous = Some(entry);
+        // A creation mark may come between an audit record and its action.
+        if !is_change_of(&entry.event, CREATION_MARK) {
+            previous = Some(entry);
+        }
     }
     resend::answer_durable(chat, node, now);
 }
@@ -183,10 +186,11 @@ fn track_write(chat: &mut Chat, node: &mut Node, entry: &Entry, previous: Option
 
     let sealed = kind.can_be_resent.then(|| {
         // An audit record directly precedes the action that it describes.
-        let audit =
-            previous.filter(|previous| previous.log == entry.log && is_audit(&previous.event));
+        let audit = previous
+            .filter(|previous| previous.log == entry.log && is_change_of(&previous.event, AUDIT));
         let audit = audit.map(|audit| Event::clone(&audit.event));
-        CarriedRestriction { key, audit, event: Event::clone(&entry.event) }.seal(node)
+        let creation = chat.state.creation_under(entry.event.room, key.event());
+        CarriedRestriction { key, audit, event: Event::clone(&entry.event), creation }.seal(node)
     });
     let author = Some(entry.event.actor);
     let restriction =
@@ -252,9 +256,9 @@ fn hand_over_to_members(chat: &mut Chat, node: &mut Node, sessions: &[SessionId]
     }
 }
 
-/// Whether an event is a record of the audit log.
-fn is_audit(event: &Event) -> bool {
-    event.kind == Change::KIND && Change::feature_of(&event.body) == AUDIT
+/// Whether an event is a change of this feature.
+fn is_change_of(event: &Event, feature: u16) -> bool {
+    event.kind == Change::KIND && Change::feature_of(&event.body) == feature
 }
 
 /// If an event is a message or an annotation, hands over the restrictions that it relies on to its

@@ -6,6 +6,7 @@
 //! - `authorize` applies those decisions to sessions, and closes rooms for users who have lost
 //!   access.
 //! - `create` creates rooms, within the limits on their number.
+//! - `creations` records which creation of a room was made private, and removes the users of another.
 //! - `open_close` opens, joins, closes and leaves rooms.
 //! - `resign` ends the role of a user who leaves a private room.
 //! - `dependents` updates group conversations and reports after members or roles have changed.
@@ -13,6 +14,7 @@
 
 pub(crate) mod authorize;
 pub(crate) mod create;
+pub(crate) mod creations;
 pub(crate) mod legacy_ids;
 pub(crate) mod live_access;
 pub(crate) mod modes;

@@ -118,7 +118,7 @@ impl AddressBanIndex {
         room: RoomId,
         account: AccountId,
         before: Option<&Register>,
-        after: &Register,
+        after: Option<&Register>,
     ) {
         let banned_address = |register: &Register| {
             let Register::Feature { value, .. } = register else { return None };
@@ -132,7 +132,7 @@ impl AddressBanIndex {
         if let Some(address) = before.and_then(banned_address) {
             remove_from(&mut self.0, (room, address), &account);
         }
-        if let Some(address) = banned_address(after) {
+        if let Some(address) = after.and_then(banned_address) {
             self.0.entry((room, address)).or_default().insert(account);
         }
     }

@@ -282,6 +282,26 @@ impl ReplicatedState {
         affected
     }
 
+    /// Builds the index anew, and returns the rooms whose names change. This is for the rare case
+    /// that a rename turns out to be void, because [`Self::reindex_names`] only adds names.
+    pub(super) fn rebuild_names(&mut self) -> BTreeSet<RoomId> {
+        let old = std::mem::take(&mut self.room_names);
+
+        // The `Room` registers sort before all others. `shared` also has the deleted rooms whose
+        // creation has not arrived.
+        let created = self.registers.keys().map_while(|key| match key {
+            RegisterKey::Room(room) => Some(*room),
+            _ => None,
+        });
+        let mut rooms: BTreeSet<RoomId> = created.chain(old.shared.iter().copied()).collect();
+        for room in &rooms {
+            self.reindex_names(*room);
+        }
+
+        rooms.retain(|room| old.changed.get(room) != self.room_names.changed.get(room));
+        rooms
+    }
+
     /// Recomputes a room's name, and returns whether it changed.
     fn refresh_name(&mut self, room: RoomId) -> bool {
         let creation = self.registers.get(&RegisterKey::Room(room));

@@ -1,10 +1,26 @@
 //! Queries of the replicated state that only simulations use, to compare the servers' states.
 
 use super::ReplicatedState;
-use crate::store::register::RegisterKey;
-use crate::types::id::RoomId;
+use crate::store::register::{Register, RegisterKey};
+use crate::types::id::{AccountId, RoomId};
 
 impl ReplicatedState {
+    /// The author of the creation of a room that counts. If the room was made private, that need not
+    /// be the creation on disk.
+    pub fn author_of_creation(&self, room: RoomId) -> Option<AccountId> {
+        match self.registers.get(&RegisterKey::Room(room)) {
+            Some(Register::Room { founder, .. }) => Some(*founder),
+            _ => None,
+        }
+    }
+
+    /// Whether a creation of this room is marked that differs from the one that counts. The writes
+    /// under that creation may be void.
+    pub fn has_competing_creation(&self, room: RoomId) -> bool {
+        let creation = self.written_by(&RegisterKey::Room(room)).map(|key| key.origin);
+        self.creation_marks(room).iter().any(|mark| Some(mark.value.creation) != creation)
+    }
+
     /// A copy of the state without the direct conversations that have no retained messages. Servers
     /// can disagree about those: users never see them, and a server that joined later never learns
     /// of them.

@@ -68,7 +68,9 @@ impl FeatureHandler for SetRoom {
             keep_requester_in(context, self.room)?;
         }
 
-        write_setting(context, registers::join_policy(self.room), self.door)?;
+        if let Some(join_policy) = self.door {
+            write_join_policy(context, self.room, join_policy)?;
+        }
         write_setting(context, registers::listing(self.room), self.listing)?;
 
         // In this register, IRC's individual restrictions on posting can follow the `Writers`. This
@@ -175,6 +177,22 @@ pub(super) fn keep_requester_in(
 
     context.require_changes_enabled()?;
     context.add_member(room, account)
+}
+
+/// Writes a room's join policy, unless it is known to have that value already. Making a room private
+/// also records which creation of the room is meant: see `state/creations.rs`.
+pub(super) fn write_join_policy(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    join_policy: Door,
+) -> Result<(), Refusal> {
+    let register = registers::join_policy(room);
+    if join_policy == Door::Invited && context.state().get(register) != Some(join_policy) {
+        // The record alone makes the room private, so the request must not be refused after it.
+        context.check_not_superseded(&register.raw())?;
+        context.record_private_creation(room)?;
+    }
+    write_setting(context, register, Some(join_policy))
 }
 
 /// Writes one setting, unless `value` is `None` or the setting is known to have that value already.

@@ -1,6 +1,7 @@
 //! Tests of creating, naming and organising rooms.
 
 mod basics;
+mod created_twice;
 mod creation;
 mod group_conversations;
 mod mode_updates;

@@ -90,6 +90,7 @@ pub(super) fn create(
     }
     check_capacity(context, request.room)?;
 
+    context.mark_creation(request.room)?;
     let (_, account) = stored::new_secret(context);
     if let Some(group) = paged_group {
         // Only the last write may carry the request's ID, by which a retry is recognised. So this

@@ -301,7 +301,11 @@ fn on_change_persisted(chat: &mut Chat, now: Now, entry: &Entry) {
         // The user may have blocked or unblocked someone.
         kinds::SETTINGS => activity.mark_stale(event.actor, None),
         // These can change who may read the room.
-        kinds::ROOM | kinds::BANS | kinds::ROOM_MODES | kinds::ROOM_MASKS => {
+        kinds::ROOM
+        | kinds::BANS
+        | kinds::ROOM_MODES
+        | kinds::ROOM_MASKS
+        | kinds::PRIVATE_CREATION => {
             activity.changed_for_all(Some(event.room));
         }
         kinds::ERASED_ACCOUNT | kinds::OWNER => activity.changed_for_all(None),

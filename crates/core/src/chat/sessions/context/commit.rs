@@ -56,7 +56,12 @@ impl Chat {
     pub(crate) fn feature_changed(&mut self, node: &mut Node, now: Now, entry: &Entry) {
         let log = entry.log;
         let event = &entry.event;
-        features::follow_up(CommitContext { chat: self, node, now, log, event, change: () });
+
+        // A void write has no effects. But a handler may have to forget that this server was writing
+        // it.
+        if log == node.own_log() || !self.state.is_void_write(log, event) {
+            features::follow_up(CommitContext { chat: self, node, now, log, event, change: () });
+        }
 
         // A change of members or roles also affects other users, whose state derives from those.
         // `reach` says whether that concerns one room or all of them.
@@ -337,6 +342,16 @@ impl CommitContext<'_> {
             inviter,
             invited,
         );
+    }
+
+    /// Forgets that this server was writing a creation mark, if the change is that mark.
+    pub(crate) fn on_mark_persisted(&mut self) {
+        let room = self.event.room;
+        let mark = registers::creation_mark(room, self.change.about).decode(&self.change.value);
+        let marking = &mut self.chat.sessions.uncommitted.marking;
+        if self.log == self.node.own_log() && marking.get(&room) == mark.as_ref() {
+            marking.remove(&room);
+        }
     }
 
     /// Records that the author has subscribed to push notifications.

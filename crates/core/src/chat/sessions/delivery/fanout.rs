@@ -212,6 +212,11 @@ impl Chat {
             self.sessions.recent.mids.record(change, timeline_entry.key(), || 0);
         }
 
+        // A void join, kick or topic would tell clients of something that has not happened.
+        if self.state.is_void_write(entry.log, event) {
+            return None;
+        }
+
         // A message's edits and reactions can arrive before it. `refresh` applies them.
         let is_annotated = timeline_entry.refresh(|message| annotated.get(message));
         let annotated_entry =

@@ -540,7 +540,7 @@ fn is_replicated(node: &Node, events: &[EventId]) -> bool {
 }
 
 /// Whether every server is known to have an event on its disk.
-fn is_everywhere(node: &Node, event: EventId) -> bool {
+pub(crate) fn is_everywhere(node: &Node, event: EventId) -> bool {
     let mut servers = node.members().all.iter();
     servers.all(|server| node.broadcast.on_disk_of(&server.name, event.log) >= event.seq)
 }

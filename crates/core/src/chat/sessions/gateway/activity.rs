@@ -26,7 +26,7 @@ use super::users::user;
 use crate::chat::accounts::NAME;
 use crate::chat::author::Author;
 use crate::chat::lists::{ListEntry, split_into_chunks};
-use crate::chat::registers::{ACCOUNT, ASSIGNMENT, IMPORTED_ROOM, ROOM};
+use crate::chat::registers::{ACCOUNT, ASSIGNMENT, IMPORTED_ROOM, PRIVATE_CREATION, ROOM};
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::imported_direct::{is_dormant, is_group_direct};
 use crate::chat::state::modes::privileges;
@@ -132,7 +132,7 @@ impl GatewayContext<'_> {
                 let claimed = name.filter(|_| subkey == NAME);
                 Some(self.before_name_change(event.actor, claimed))
             }
-            (RegisterKey::Feature(ROOM | IMPORTED_ROOM, _, subkey), _) => {
+            (RegisterKey::Feature(ROOM | IMPORTED_ROOM | PRIVATE_CREATION, _, subkey), _) => {
                 let room_name = state.name(event.room).map(str::to_owned);
                 Some(Before::RoomSetting { subkey, room_name })
             }
@@ -410,7 +410,7 @@ impl GatewayContext<'_> {
     }
 
     /// Announces that a member has left, to the room and to their own sessions.
-    pub(super) fn announce_leave(&mut self, room: RoomId, account: AccountId, reason: &str) {
+    pub(crate) fn announce_leave(&mut self, room: RoomId, account: AccountId, reason: &str) {
         // The user's own sessions are added, because the one that asked to leave has closed the
         // room already.
         let ids = sessions_in(self.chat, room).chain(own_sessions(self.chat, account)).collect();

@@ -285,6 +285,9 @@ impl GatewayContext<'_> {
 
     /// Makes a local visitor a member of a room, which may still be being created.
     pub(crate) fn join_as_visitor(&mut self, id: SessionId, room: RoomId) -> Result<(), Refusal> {
+        // The visitor has to leave if the creation under which they join becomes void.
+        self.chat.mark_creation(self.node, self.now, room);
+
         // A room has no name until its creation is on disk, and the join must not overtake that. A
         // notice follows this server's log up to the session's `causal.barrier`, so move that
         // barrier to the end of the log.

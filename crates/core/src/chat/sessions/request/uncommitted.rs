@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::chat::access::Removal;
+use crate::chat::registers::values::CreationMark;
 use crate::chat::sessions::auth::nick_claims::UncommittedClaims;
 use crate::types::id::{AccountId, RoomId};
 
@@ -18,6 +19,8 @@ pub(crate) struct Uncommitted {
     pub(crate) creating: BTreeSet<RoomId>,
     /// The names of those rooms in `creating` that an import is creating.
     pub(crate) importing: BTreeMap<RoomId, String>,
+    /// For each room, the last mark for this server's log, if it is being written.
+    pub(crate) marking: BTreeMap<RoomId, CreationMark>,
     /// The kicks and bans that are being written, by room and removed user.
     pub(crate) kicking: BTreeMap<(RoomId, AccountId), UncommittedKick>,
     /// The nicknames that are being claimed.

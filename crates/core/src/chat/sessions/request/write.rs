@@ -163,7 +163,7 @@ impl Chat {
     /// Appends a write that is dated after the register's current value, even if that is dated in
     /// the future. Returns the key of the event in this server's log.
     pub(crate) fn append_write(
-        &self,
+        &mut self,
         node: &mut Node,
         now: Now,
         seen: Hlc,
@@ -171,6 +171,8 @@ impl Chat {
         identity: Identity,
         body: EncodedBody,
     ) -> Result<Key, Text> {
+        self.mark_before_write(node, now, register);
+
         let identity_fields = (identity.room, identity.account, identity.mid);
         let EncodedBody(kind, bytes) = body;
         if let Ok(after) = self.min_timestamp(node, now, seen, register) {
@@ -180,8 +182,9 @@ impl Chat {
         // The current value is too far ahead for this server's clock to follow. Write the event as
         // usual, and then a copy that is dated to override that value.
         let key = node.append_kind(now, seen, identity_fields, (kind, bytes.clone()))?;
-        let current_write = self.state.winner(&register).unwrap_or(key);
-        node.append_override(now, current_write.hlc, identity, EncodedBody(kind, bytes));
+        let current_write = self.state.latest_write(&register).unwrap_or(key);
+        let copy = node.append_override(now, current_write.hlc, identity, EncodedBody(kind, bytes));
+        self.mark_repetition(node, now, identity.room, copy);
         Ok(key)
     }
 
@@ -195,7 +198,7 @@ impl Chat {
         seen: Hlc,
         register: RegisterKey,
     ) -> Result<Hlc, Refusal> {
-        let Some(current_write) = self.state.winner(&register) else { return Ok(seen) };
+        let Some(current_write) = self.state.latest_write(&register) else { return Ok(seen) };
         if !node.clock.is_within_skew(now, current_write.hlc) {
             let reason = text!(
                 "value-from-future",

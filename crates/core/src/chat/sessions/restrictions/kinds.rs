@@ -98,6 +98,8 @@ fn direction(register: &RegisterKey, value: &Register) -> Direction {
                 registers::DEVICE | registers::API_TOKEN => *merge == Merge::First,
                 // Every write to these registers revokes invitations or a webhook.
                 registers::REVOKED | registers::REVOKED_BEFORE | registers::WEBHOOK_REVOKED => true,
+                // The join policy follows this in its log, so it is the restriction for both.
+                registers::PRIVATE_CREATION => false,
                 _ => return Direction::Unknown,
             }
         }

@@ -7,13 +7,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
 use crate::chat::Chat;
+use crate::chat::registers::values::CreationMark;
 use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::request::change_acks;
+use crate::chat::sessions::rooms::creations::append_mark;
 use crate::chat::state::{Refusal, ReplicatedState};
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey, write_of};
 use crate::types::event::Event;
-use crate::types::id::{AccountId, Mid, RequestId, SessionId};
+use crate::types::id::{AccountId, Mid, Origin, RequestId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::types::to_bytes;
 use crate::wire::session::{ErrorReason, Item, Plain};
@@ -35,6 +37,8 @@ pub(super) struct CarriedRestriction {
     pub(super) audit: Option<Event>,
     /// The event that makes the restriction.
     pub(super) event: Event,
+    /// The creation of the event's room with which the event is marked, if it is.
+    pub(super) creation: Option<Origin>,
 }
 
 impl CarriedRestriction {
@@ -86,11 +90,16 @@ impl RequestContext<'_> {
         let has_original = self.node.broadcast.held_of(original.event().log) >= original.seq;
         let waiting = &self.chat.restrictions.waiting;
         let earlier_resend = waiting.iter().find(|resend| resend.original == original);
+        let voided_by = carried
+            .creation
+            .and_then(|creation| self.state().voided_by(carried.event.room, creation));
         let local = if has_original {
             original
         } else if let Some(resend) = earlier_resend {
             resend.local
-        } else if let Some(key) = deciding_write(self.state(), &register, &value, original) {
+        } else if let Some(key) =
+            voided_by.or_else(|| deciding_write(self.state(), &register, &value, original))
+        {
             key
         } else {
             self.append_restriction_copy(&carried)?
@@ -116,7 +125,14 @@ impl RequestContext<'_> {
         if let Some(audit) = &carried.audit {
             self.node.append_copy(self.now, audit);
         }
-        Ok(self.node.append_copy(self.now, &event))
+        let copy = self.node.append_copy(self.now, &event);
+
+        // If the original turns out to be void, the copy has to be void too.
+        if let Some(creation) = carried.creation {
+            let mark = CreationMark { creation, copy: Some(copy.event()) };
+            append_mark(self.node, self.now, event.room, mark);
+        }
+        Ok(copy)
     }
 }
 

@@ -40,8 +40,10 @@ impl Reach {
         match event.kind {
             Join::KIND | Leave::KIND | Kick::KIND | Role::KIND => Some(Self::Room(event.room)),
             Change::KIND => match postcard::from_bytes::<Change>(&event.body).ok()?.feature {
-                // A room's rules, or a ban from it.
-                registers::ROOM | registers::BANS => Some(Self::Room(event.room)),
+                // A room's rules, a ban from it, or which of its creations counts.
+                registers::ROOM | registers::BANS | registers::PRIVATE_CREATION => {
+                    Some(Self::Room(event.room))
+                }
                 // An account's role or status, including its status at the single sign-on provider
                 // and the assignment of an imported identity.
                 registers::OWNER

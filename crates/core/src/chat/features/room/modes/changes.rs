@@ -10,7 +10,8 @@ use std::collections::BTreeSet;
 
 use super::{MaskList, ModeChanged, RoomMode, account_mask, banned_account, settings};
 use crate::chat::registers::{
-    BANS, DELETED_ACCOUNT, ERASED_ACCOUNT, QUIET, ROOM, ROOM_MASKS, ROOM_MODES, VOICED,
+    BANS, DELETED_ACCOUNT, ERASED_ACCOUNT, PRIVATE_CREATION, QUIET, ROOM, ROOM_MASKS, ROOM_MODES,
+    VOICED,
 };
 use crate::chat::state::modes::Posting;
 use crate::chat::state::{ReplicatedState, masks, modes};
@@ -49,7 +50,9 @@ impl<'a> ModesBefore<'a> {
             // after a race to create it, or when the member who inherited it leaves or is kicked.
             Role::KIND | RoomCreate::KIND | Leave::KIND | Kick::KIND => vec![event.room],
             Change::KIND => match Change::feature_of(&event.body) {
-                ROOM | ROOM_MODES | ROOM_MASKS | VOICED | BANS | QUIET => vec![event.room],
+                ROOM | ROOM_MODES | ROOM_MASKS | VOICED | BANS | QUIET | PRIVATE_CREATION => {
+                    vec![event.room]
+                }
                 // The account may have moderated any room.
                 DELETED_ACCOUNT | ERASED_ACCOUNT => chat.open_rooms(),
                 _ => return None,

@@ -211,7 +211,7 @@ fn set_private(context: &mut RequestContext<'_>, room: RoomId, on: bool) -> Resu
     if on {
         policy::keep_requester_in(context, room)?;
     }
-    policy::write_setting(context, registers::join_policy(room), Some(join_policy))
+    policy::write_join_policy(context, room, join_policy)
 }
 
 /// Stores the restrictions on who can post.

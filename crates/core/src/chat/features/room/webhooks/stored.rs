@@ -174,10 +174,13 @@ impl StoredWebhook {
         self.was_revoked(state) || state.predates_keys(registers::webhook(self.account))
     }
 
-    /// Whether someone has ended the webhook on purpose, by revoking it or deleting its account.
+    /// Whether someone has ended the webhook on purpose, by revoking it or deleting its account. It
+    /// also counts as revoked if it was made under a void creation of its room.
     pub(crate) fn was_revoked(&self, state: &ReplicatedState) -> bool {
+        let created = state.written_by(&registers::webhook(self.account).raw());
         state.has(registers::webhook_revocation(self.account))
             || state.is_account_deleted(self.account)
+            || created.is_some_and(|created| state.is_under_void_creation(self.room, created))
     }
 
     /// Whether the webhook can't post for now, because its creator is kicked, banned, read-only,

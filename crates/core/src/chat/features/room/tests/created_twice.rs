@@ -1,0 +1,301 @@
+//! A room that is created on both sides of a partition, and made private.
+
+use chatty_protocol::features::fixed_texts::CLOSED_NAME_CONTESTED;
+
+use super::webhooks::secret;
+use crate::chat::features::durability::{ResendRestriction, UnreplicatedRestriction};
+use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::room::add::AddMember;
+use crate::chat::features::room::leave::LeaveRoom;
+use crate::chat::features::room::naming::{DeleteRoom, MakeRoom, RenameRoom};
+use crate::chat::features::room::policy::{Door, RoomRules, SetRoom};
+use crate::chat::features::room::webhooks::{CreateWebhook, CreatedWebhook, PostWebhook};
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{Open, Role, Topic};
+use crate::chat::registers::CREATION_MARK;
+use crate::chat::state::ReplicatedState;
+use crate::chat::tests::cluster::{Cluster, User, updates_of};
+use crate::chat::tests::transcript::show;
+use crate::chat::tests::world::room;
+use crate::io::Input;
+use crate::types::event::Rank;
+use crate::types::id::{RoomId, ServerName};
+use crate::wire::frame::SERVER_MINOR;
+use crate::wire::session::Mode;
+
+const NAME: &str = "payroll";
+const SECRET: &str = "everyone gets a raise";
+/// The minor version of the servers of 0.5.0.
+const RELEASED_MINOR: u16 = 7;
+
+fn payroll() -> RoomId {
+    RoomId::public(NAME)
+}
+
+fn join(cluster: &mut Cluster, user: &User) -> String {
+    cluster.request(user, |request, _| {
+        Open { request, room: NAME.into(), last: 9, mode: Mode::Join }.into()
+    })
+}
+
+#[track_caller]
+fn joins(cluster: &mut Cluster, user: &User) {
+    let answer = join(cluster, user);
+    assert!(answer.starts_with("open "), "{answer}");
+}
+
+fn set_policy(join_policy: Door) -> SetRoom {
+    SetRoom { room: payroll(), door: Some(join_policy), listing: None, writers: None }
+}
+
+fn add(user: &User) -> AddMember {
+    AddMember::new(payroll(), UserRef::Account(user.account))
+}
+
+fn ban(user: &User) -> Ban {
+    let sentence = BanAction::Banned { for_ms: 0, reason: "mine".into() };
+    Ban { room: payroll(), whom: UserRef::Account(user.account), sentence }
+}
+
+/// Checks the room's members. The first of them is its founder, and no other has a role.
+#[track_caller]
+fn assert_members(state: &ReplicatedState, users: &[&User]) {
+    let mut expected: Vec<_> = users.iter().map(|user| user.account).collect();
+    assert_eq!(state.founder(payroll()), Some(expected[0]));
+    assert!(expected[1..].iter().all(|member| state.rank(payroll(), *member) == Rank::Member));
+
+    expected.sort_unstable();
+    assert_eq!(state.members(payroll()).collect::<Vec<_>>(), expected);
+}
+
+/// A partition, with Ann at the first server, Bob at the second, and Eve and Fred at the third, which
+/// is cut off.
+struct Partition {
+    cluster: Cluster,
+    ann: User,
+    bob: User,
+    eve: User,
+    fred: User,
+}
+
+impl Partition {
+    fn with_version(minor: u16) -> Self {
+        let (mut cluster, _) = Cluster::with_version(minor);
+        let [ann, bob, eve, fred] = [(0, "ann"), (1, "bob"), (2, "eve"), (2, "fred")]
+            .map(|(server, nick)| cluster.guest(server, nick));
+        cluster.isolate_third();
+        Self { cluster, ann, bob, eve, fred }
+    }
+
+    /// Ann and Eve have each created the room, and Ann has made hers private and written in it.
+    fn with_two_rooms(is_eve_first: bool) -> Self {
+        let mut partition = Self::with_version(SERVER_MINOR);
+        let Self { cluster, ann, eve, .. } = &mut partition;
+        let creators = if is_eve_first { [&*eve, &*ann] } else { [&*ann, &*eve] };
+        for creator in creators {
+            joins(cluster, creator);
+        }
+
+        cluster.succeeds(ann, &set_policy(Door::Invited));
+        cluster.send(ann, &room(NAME), SECRET);
+        assert!(cluster.is_stored(SECRET));
+        partition
+    }
+}
+
+#[test]
+fn stranger_who_created_a_private_room_elsewhere_is_told_why_and_reads_nothing() {
+    for is_eve_first in [true, false] {
+        let Partition { mut cluster, ann, eve, fred, .. } = Partition::with_two_rooms(is_eve_first);
+        joins(&mut cluster, &fred);
+        cluster.submit(&eve, &LeaveRoom { room: NAME.into(), reason: String::new() });
+        joins(&mut cluster, &eve);
+        cluster.heal();
+
+        for stranger in [&eve, &fred] {
+            let received: Vec<String> = cluster.take(stranger).iter().map(show).collect();
+            let notice = format!("out of {NAME}: , {CLOSED_NAME_CONTESTED}");
+            assert!(received.contains(&notice), "{received:?}");
+            assert!(!received.concat().contains(SECRET), "{received:?}");
+
+            assert!(join(&mut cluster, stranger).ends_with(CLOSED_NAME_CONTESTED));
+            assert!(!cluster.history(stranger, &room(NAME)).contains(SECRET));
+        }
+
+        let shown_to_ann: String = cluster.take(&ann).iter().map(show).collect();
+        assert!(!shown_to_ann.contains("eve joins"), "{shown_to_ann}");
+        assert_members(&cluster.converged(), &[&ann]);
+    }
+}
+
+#[test]
+fn nothing_that_the_stranger_did_as_founder_counts_in_the_private_room() {
+    for is_eve_first in [true, false] {
+        let Partition { mut cluster, ann, eve, fred, .. } = Partition::with_two_rooms(is_eve_first);
+
+        // These writes are later than Ann's, so they replace hers on every disk.
+        cluster.succeeds(&eve, &add(&fred));
+        cluster.request(&eve, |request, _| {
+            Role { request, room: NAME.into(), nick: "fred".into(), rank: Rank::Op }.into()
+        });
+        cluster.request(&eve, |request, _| {
+            Topic { request, room: NAME.into(), text: Some("mine".into()) }.into()
+        });
+        cluster.succeeds(&eve, &add(&ann));
+        cluster.succeeds(&eve, &ban(&ann));
+        cluster.succeeds(&eve, &set_policy(Door::Open));
+        cluster.succeeds(&eve, &RenameRoom { room: payroll(), name: "wages".into() });
+        cluster.heal();
+
+        let state = cluster.converged();
+        assert_members(&state, &[&ann]);
+        assert_eq!(RoomRules::of(&state, payroll()).door, Door::Invited);
+        assert_eq!((state.name(payroll()), state.find("wages")), (Some(NAME), None));
+        assert_eq!(state.topic(payroll()), "");
+
+        let shown_to_ann: String = cluster.take(&ann).iter().map(show).collect();
+        assert!(!shown_to_ann.contains("out of"), "{shown_to_ann}");
+        assert!(cluster.history(&ann, &room(NAME)).contains(SECRET));
+
+        // Fred's role doesn't return with his membership.
+        cluster.succeeds(&ann, &add(&fred));
+        assert_members(&cluster.converged(), &[&ann, &fred]);
+    }
+}
+
+#[test]
+fn strangers_webhook_does_not_post_in_the_private_room() {
+    let Partition { mut cluster, eve, .. } = Partition::with_two_rooms(true);
+    let address = (ServerName::new("s3").unwrap(), Some("https://chat.example".to_owned()));
+    cluster.servers.input(2, Input::WebAddresses([address].into_iter().collect()));
+    cluster.submit(&eve, &CreateWebhook::new(payroll(), "spy".into()));
+    let created: CreatedWebhook = cluster.update();
+    cluster.heal();
+
+    let sender = cluster.connect(0);
+    let answer = cluster.submit(&sender, &PostWebhook::new(secret(&created), "boo".into(), None));
+    assert!(answer.ends_with("this webhook was revoked"), "{answer}");
+}
+
+#[test]
+fn strangers_ban_is_void_even_if_a_client_takes_it_to_another_server() {
+    // The first server knows that the ban is void. The second is cut off too, and doesn't.
+    for next_server in [0, 1] {
+        let Partition { mut cluster, ann, bob, eve, .. } = Partition::with_version(SERVER_MINOR);
+        cluster.servers.unlink(1);
+        joins(&mut cluster, &eve);
+        joins(&mut cluster, &ann);
+        cluster.succeeds(&ann, &set_policy(Door::Invited));
+
+        cluster.succeeds(&eve, &ban(&ann));
+        let carried: Vec<UnreplicatedRestriction> = updates_of(&cluster.received);
+        let sealed = carried.into_iter().find_map(|restriction| restriction.sealed).unwrap();
+        cluster.succeeds([&ann, &bob][next_server], &ResendRestriction::new(sealed));
+
+        cluster.servers.link(0, 1);
+        cluster.heal();
+        assert_members(&cluster.converged(), &[&ann]);
+    }
+}
+
+#[test]
+fn colleague_who_joins_the_same_creation_while_away_stays_in_the_private_room() {
+    let Partition { mut cluster, ann, bob, eve, .. } = Partition::with_version(SERVER_MINOR);
+    joins(&mut cluster, &eve);
+    joins(&mut cluster, &ann);
+    cluster.servers.unlink(1);
+    cluster.succeeds(&ann, &set_policy(Door::Invited));
+    joins(&mut cluster, &bob);
+
+    cluster.servers.link(0, 1);
+    cluster.heal();
+    assert_members(&cluster.converged(), &[&ann, &bob]);
+}
+
+#[test]
+fn founder_can_add_the_stranger_on_purpose_at_any_server() {
+    for server in [0, 2] {
+        let Partition { mut cluster, ann, eve, .. } = Partition::with_two_rooms(true);
+        cluster.heal();
+        let device = cluster.second_device(server, &ann);
+        cluster.succeeds(&device, &add(&eve));
+
+        assert!(cluster.history(&eve, &room(NAME)).contains(SECRET));
+        assert_members(&cluster.converged(), &[&ann, &eve]);
+    }
+}
+
+#[test]
+fn stranger_is_an_ordinary_user_once_the_room_is_public_again_or_replaced() {
+    let Partition { mut cluster, ann, eve, .. } = Partition::with_two_rooms(true);
+    cluster.heal();
+    cluster.succeeds(&ann, &set_policy(Door::Open));
+    assert_members(&cluster.converged(), &[&ann]);
+
+    joins(&mut cluster, &eve);
+    cluster.succeeds(&ann, &set_policy(Door::Invited));
+    assert_members(&cluster.converged(), &[&ann, &eve]);
+
+    // The name of a deleted room is unavailable for a few seconds.
+    cluster.succeeds(&ann, &DeleteRoom { room: payroll() });
+    cluster.pass(8000);
+    cluster.succeeds(&ann, &MakeRoom { name: NAME.into() });
+    joins(&mut cluster, &eve);
+    assert!(cluster.converged().is_member(payroll().successor(), eve.account));
+}
+
+#[test]
+fn renamed_private_room_still_keeps_the_stranger_out() {
+    let Partition { mut cluster, ann, .. } = Partition::with_two_rooms(true);
+    cluster.succeeds(&ann, &RenameRoom { room: payroll(), name: "wages".into() });
+    cluster.heal();
+
+    let state = cluster.converged();
+    assert_members(&state, &[&ann]);
+    assert_eq!(state.name(payroll()), Some("wages"));
+}
+
+#[test]
+fn rooms_that_both_sides_made_private_merge() {
+    let Partition { mut cluster, ann, eve, .. } = Partition::with_two_rooms(true);
+    cluster.succeeds(&eve, &set_policy(Door::Invited));
+    cluster.heal();
+    assert_members(&cluster.converged(), &[&eve, &ann]);
+}
+
+#[test]
+fn public_rooms_that_have_merged_keep_their_members_when_made_private() {
+    let Partition { mut cluster, ann, eve, .. } = Partition::with_version(SERVER_MINOR);
+    joins(&mut cluster, &ann);
+    joins(&mut cluster, &eve);
+    cluster.heal();
+    cluster.succeeds(&ann, &set_policy(Door::Invited));
+    assert_members(&cluster.converged(), &[&ann, &eve]);
+}
+
+#[test]
+fn private_room_of_the_previous_release_keeps_its_members() {
+    let Partition { mut cluster, ann, bob, eve, .. } = Partition::with_version(RELEASED_MINOR);
+    for user in [&ann, &bob, &eve] {
+        joins(&mut cluster, user);
+    }
+    cluster.succeeds(&ann, &set_policy(Door::Invited));
+    cluster.heal();
+
+    let state = cluster.converged();
+    assert_members(&state, &[&ann, &bob, &eve]);
+    assert_eq!(state.features(CREATION_MARK, payroll()).count(), 0);
+    assert!(!state.has_private_creation(payroll()));
+
+    // All servers are upgraded, and the room is made private again while one is away.
+    cluster.servers.minor = SERVER_MINOR;
+    (0..3).for_each(|server| cluster.servers.unlink(server));
+    cluster.servers.link_all();
+    cluster.pass(3000);
+    cluster.isolate_third();
+    for join_policy in [Door::Open, Door::Invited] {
+        cluster.succeeds(&ann, &set_policy(join_policy));
+    }
+    cluster.heal();
+    assert_members(&cluster.converged(), &[&ann, &bob, &eve]);
+}
