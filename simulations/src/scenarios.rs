@@ -205,6 +205,8 @@ scenes! {
     FactorAcrossCut = "factor-across-cut": logins::enrolment_meets_a_password_login,
     /// A revoked device approves another at a server that lacks the revocation.
     ApprovalAcrossCut = "approval-across-cut": logins::a_revoked_device_approves_another,
+    /// A stranger creates a room on one side of a partition, and its name is used for a private room on the other.
+    PrivateRoomCreatedTwice = "private-room-created-twice": privacy::a_private_room_is_created_twice,
 }
 
 /// A scenario that is scheduled in a world.

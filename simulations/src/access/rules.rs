@@ -14,7 +14,7 @@ use chatty_core::chat::features::timeline::pins::ListPins;
 use chatty_core::event::{Event, Rank};
 use chatty_core::id::{AccountId, EventId, RoomId};
 use chatty_core::session::Item;
-use chatty_core::store::register::{Membership, Register, RegisterKey};
+use chatty_core::store::register::{Membership, RegisterKey};
 use chatty_core::wire::codec::Wire;
 
 use super::cluster::{
@@ -131,9 +131,7 @@ impl Knowledge<'_> {
     fn usage(self, account: AccountId) -> Usage {
         let disk = &self.cluster.servers.disks[self.server];
         let is_own = |(room, _): &(RoomId, &str)| {
-            let register = disk.registers.get(&RegisterKey::Room(*room));
-            !room.is_conversation()
-                && matches!(register, Some(Register::Room { founder, .. }) if *founder == account)
+            !room.is_conversation() && self.state().author_of_creation(*room) == Some(account)
         };
 
         let own_files = disk.files.iter().filter(|(message, _)| message.account == account);

@@ -67,6 +67,12 @@ impl World {
             return BTreeSet::new();
         };
 
+        // A ban is void if it was made under a competing creation of the room, which any server may know.
+        let mut replicas = self.servers.iter().filter_map(|server| server.replica.as_ref());
+        if replicas.any(|replica| replica.replicated_state().has_competing_creation(room)) {
+            return BTreeSet::new();
+        }
+
         // A client forgets a ban once it is replicated.
         let carried = self.users[connection.user].carried_bans.iter().copied();
         carried.filter(|account| !self.was_ban_replicated(room, *account)).collect()

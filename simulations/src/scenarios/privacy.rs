@@ -8,6 +8,7 @@ use chatty_core::chat::features::account::password::ChangePassword;
 use chatty_core::chat::features::room::group::CreateGroup;
 use chatty_core::chat::features::room::naming::{MakeRoom, RenameRoom};
 use chatty_core::chat::features::user_ref::UserRef;
+use chatty_core::event::Rank;
 use chatty_core::id::RoomId;
 use chatty_core::session::{Attach, CLIENT_MINOR, Direct, Item, Mode, Request, Target};
 use chatty_core::types::secret::Secret;
@@ -15,6 +16,7 @@ use chatty_core::vector::Vector;
 
 use super::context::{LogPosition, ScenarioContext};
 use super::names::{PASSWORD, register};
+use super::room_access::{ban, make_private};
 use super::visitors::{Guest, Visitor};
 use super::{ScenarioResult, ScenarioStop};
 
@@ -116,6 +118,61 @@ pub(super) fn a_name_is_taken_across_a_partition(
         return Err(
             context.violation("a message for a private room reached an outsider's room".into())
         );
+    }
+    Ok(())
+}
+
+/// Joins a room, which creates it if the user's server doesn't know it.
+fn join(context: &mut ScenarioContext<'_>, user: &Guest, name: &str) -> ScenarioResult {
+    match context.open_room(user.id, name, Mode::Join)? {
+        Item::RoomOpened(_) => Ok(()),
+        _ => Err(ScenarioStop::Inconclusive),
+    }
+}
+
+/// Eve joins an unused name at a server that is cut off, and Ann makes a room of that name private. Afterwards the
+/// room is Ann's alone, and Eve has received none of its messages.
+pub(super) fn a_private_room_is_created_twice(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let [ann, bob, eve] = [context.guest(a)?, context.guest(a)?, context.guest(b)?];
+
+    // The servers won't notice the cut at once. They then mark creations only if the cluster has used a feature.
+    let (earlier_room, _) = context.create_room(&bob)?;
+    context.perform(bob.id, &make_private(earlier_room))?;
+    context.wait_for_sync(&[a, b])?;
+    context.wait_for_all_links(a)?;
+    context.wait_for_all_links(b)?;
+    context.cut_off(b);
+
+    let name = format!("payroll{}", context.request_id().0);
+    let room = RoomId::public(&name);
+    let creators = if context.rng.one_in(2) { [&eve, &ann] } else { [&ann, &eve] };
+    for creator in creators {
+        join(context, creator, &name)?;
+    }
+    context.perform(ann.id, &make_private(room))?;
+    let mid = context.mid();
+    let Item::Sent(_) = context.send_to_room(ann.id, &name, SECRET, mid)? else {
+        return Err(ScenarioStop::Inconclusive);
+    };
+    if context.rng.one_in(2) {
+        context.perform(eve.id, &ban(room, &ann))?;
+    }
+
+    context.heal();
+    context.wait_for_sync(&[a, b])?;
+    context.advance(DELIVERY)?;
+    if context.has_received(eve.id, SECRET) {
+        return Err(context.violation("a stranger was shown a private room's message".into()));
+    }
+    for n in [a, b] {
+        let state = context.state(n)?;
+        let is_anns =
+            state.members(room).eq([ann.account]) && state.rank(room, ann.account) == Rank::Founder;
+        if !is_anns {
+            let what = format!("on {}, a stranger has a private room", context.server_name(n));
+            return Err(context.violation(what));
+        }
     }
     Ok(())
 }
