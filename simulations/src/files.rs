@@ -72,6 +72,8 @@ pub(crate) struct Files {
     all: BTreeMap<Identity, SimFile>,
     /// The servers whose fetcher and cleanup a script holds back.
     pub(crate) held_back: Vec<usize>,
+    /// Whether the servers look up and write the notes that files were whole. A script turns it on.
+    pub(crate) has_notes: bool,
     /// How many sets of voters there had been when the replicated files were last checked.
     checked_voters: usize,
     fetched: u64,

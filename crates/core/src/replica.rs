@@ -435,6 +435,9 @@ impl Replica {
         let own_log = node.own_log();
         let own_durable_seq = node.broadcast.durable().upto(own_log);
         node.broadcast.files.committed(&committed.files, own_durable_seq);
+        for message in batch.entries.iter().filter_map(|entry| entry.event.noted_as_whole()) {
+            node.broadcast.files.set_noted(&message, true);
+        }
         chat.persisted(node, now, &batch, committed);
 
         // A server that is catching up may be ready now.

@@ -287,6 +287,10 @@ mod seeded {
         FileBeforeMessage = "file-before-message",
         /// A server still counts as holding its files after the link to it is lost.
         ClaimsOutliveLinks = "claims-outlive-links",
+        /// Nothing on disk records that a file was whole.
+        WholeNotNoted = "whole-not-noted",
+        /// A file is called lost although a server that may have it is unreachable.
+        LostWhileAway = "lost-while-away",
         /// The files of a rolled-back disk count towards a quorum.
         RolledBackHoldsFiles = "rolled-back-holds-files",
         /// A file is accepted whatever its size.

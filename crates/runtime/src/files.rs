@@ -16,12 +16,14 @@
 //! - `spool`: an upload whose hash is not known yet
 //! - `fetcher`: fetching what this server lacks
 //! - `scrub`: checking the stored files for damage
+//! - `notes`: recording which files were once whole
 //! - `cleanup`: deleting the files of deleted and expired messages
 
 mod cleanup;
 mod fetcher;
 pub mod folder;
 mod images;
+mod notes;
 mod scrub;
 mod spool;
 mod stored_file;
@@ -189,6 +191,7 @@ impl Files {
 
         runtime.spawn(fetcher::run(files.clone(), endpoint, gates, demand_receiver));
         runtime.spawn(cleanup::run(files.clone()));
+        runtime.spawn(notes::run(files.clone()));
         Ok((files, FileThreads(Some(runtime))))
     }
 

@@ -2,7 +2,7 @@
 
 use chatty_core::event::Identity;
 use chatty_core::node::files::WantedFile;
-use chatty_core::store::files::{FileLookup, look_up};
+use chatty_core::store::files::{FileLookup, has_whole_note, look_up};
 use chatty_core::types::file::{FileState, PIECE_BYTES};
 use chatty_core::types::file_ticket::{Bearer, FileTicket};
 use chatty_core::wire::transfer::RefusalCode;
@@ -31,6 +31,11 @@ impl Disk {
 
     pub(crate) fn has_whole(&self, message: &Identity) -> bool {
         self.pieces.get(message).is_some_and(|stored| stored.is_whole)
+    }
+
+    pub(crate) fn has_whole_note(&self, message: &Identity) -> bool {
+        let Ok(has_note) = has_whole_note(&**self, message);
+        has_note
     }
 
     fn is_live(&self, message: &Identity) -> bool {
@@ -68,6 +73,9 @@ impl World {
                 self.fetch_files(n);
                 self.delete_removed_files(n)?;
                 self.maybe_damage_file(n);
+            }
+            if self.is_running(n) && self.files.has_notes {
+                self.update_notes(n);
             }
         }
         self.check_replicated_files()
@@ -168,6 +176,18 @@ impl World {
                 && source.disk.is_live(message)
         };
         disk.is_live(message) && self.servers.iter().enumerate().any(serves)
+    }
+
+    fn update_notes(&mut self, n: usize) {
+        let now = self.now_of(n);
+        let server = &mut self.servers[n];
+        let Some(replica) = &mut server.replica else { return };
+        for message in replica.files().unread_notes(usize::MAX) {
+            replica.set_file_noted(&message, server.disk.has_whole_note(&message));
+        }
+
+        replica.write_file_notes(now);
+        self.tick_soon(n);
     }
 
     fn delete_removed_files(&mut self, n: usize) -> Result<(), String> {

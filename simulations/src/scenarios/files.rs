@@ -2,6 +2,7 @@
 
 mod access;
 mod copies;
+mod loss;
 mod rosters;
 mod steps;
 
@@ -17,6 +18,8 @@ pub const SCRIPTS: &[Script] = &[
     script("holder-rolled-back", 3, 3, copies::a_rolled_back_disk_has_the_file),
     script("deletion-lost", 3, 3, copies::a_deletion_is_lost),
     script("drain", 3, 3, copies::a_drain_waits_for_a_peer),
+    script("lost", 3, 3, loss::every_copy_of_a_file_is_lost),
+    script("lost-after-upgrade", 3, 3, loss::a_file_of_an_older_version_is_lost),
     script("limits", 3, 3, access::two_files_compete_for_the_limit)
         .with(|swarm| swarm.limits.account_file_bytes = 3 * PIECE_BYTES as u64),
     script("access-ends", 3, 3, access::tickets_stop_working),

@@ -14,11 +14,13 @@ use chatty_protocol::features::profiles::ImageId;
 
 use super::Replica;
 use crate::bugs::bug;
+use crate::chat::features::admin::file_status::describe_lost_files;
 use crate::chat::features::profiles::images;
 use crate::chat::features::timeline::files::authorize_transfer;
+use crate::chat::features::timeline::whole_notes;
 use crate::node::files::FileLedger;
 use crate::types::event::Identity;
-use crate::types::file::FileState;
+use crate::types::file::{Absence, FileState};
 use crate::types::file_ticket::FileTicket;
 use crate::types::id::EventId;
 use crate::types::time::Now;
@@ -71,6 +73,33 @@ impl Replica {
     /// Returns `None` if this server knows of no such file.
     pub fn file_state(&self, now: Now, message: &Identity) -> Option<(FileState, usize)> {
         self.node.file_state(now.time, message)
+    }
+
+    /// Records whether a message has the note that its file was once whole. The driver looks that
+    /// up with [`crate::store::files::has_whole_note`], for each of [`FileLedger::unread_notes`].
+    #[doc(hidden)]
+    pub fn set_file_noted(&mut self, message: &Identity, has_note: bool) {
+        self.node.broadcast.files.set_noted(message, has_note);
+    }
+
+    /// Writes some of the notes that are due for whole files. Returns whether it wrote any, in
+    /// which case the driver should call it again soon.
+    #[doc(hidden)]
+    pub fn write_file_notes(&mut self, now: Now) -> bool {
+        let now = self.node.tick(now);
+        whole_notes::write_due(&mut self.chat, &mut self.node, now)
+    }
+
+    /// Why a message's file can't be downloaded although it was once whole. Returns `None` for any
+    /// other file, such as an unfinished upload.
+    pub fn file_absence(&self, now: Now, message: &Identity) -> Option<Absence> {
+        self.node.file_absence(now.time, message)
+    }
+
+    /// Describes the oldest lost files for the operator's log, including those in private rooms.
+    #[doc(hidden)]
+    pub fn describe_lost_files(&self, now: Now) -> Vec<String> {
+        describe_lost_files(&self.chat.state, &self.node, now.time)
     }
 
     /// Finds the event that holds a profile photo or a custom emoji, for the holder of `ticket`.

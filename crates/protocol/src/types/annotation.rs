@@ -74,6 +74,13 @@ pub enum AnnotationKind {
     },
 }
 
+impl AnnotationKind {
+    fn is_whole_note(&self) -> bool {
+        let Self::Reaction { emoji, .. } = self else { return false };
+        MessageNote::parse(emoji) == Some(MessageNote::Whole)
+    }
+}
+
 impl Annotation {
     /// Encodes the annotation as a change. `nick` is the name of the user who annotates, and
     /// `message` is the ID of the annotated message.
@@ -96,6 +103,13 @@ impl Event {
         Some((message.in_room(self.room), change.nick, annotation))
     }
 
+    /// If this event is a [`MessageNote::Whole`], the message whose file was whole.
+    #[doc(hidden)]
+    pub fn noted_as_whole(&self) -> Option<Identity> {
+        let (message, _nick, annotation) = self.annotation()?;
+        annotation.kind.is_whole_note().then_some(message)
+    }
+
     /// Builds the updates that this event causes for clients, each wrapped in an event for the
     /// delivery queues. `key` is this event's position.
     ///
@@ -109,6 +123,11 @@ impl Event {
             let Some(reply) = self.details().reply else { return Vec::new() };
             return vec![self.root_update(reply.root, self.trailing_fields().access, key)];
         };
+
+        // This note changes nothing that a client sees.
+        if kind.is_whole_note() {
+            return Vec::new();
+        }
 
         // `action` is what clients report to their users. `thread_root` is set if a thread has lost
         // a reply.

@@ -237,6 +237,17 @@ pub enum FileState {
     Replicated,
 }
 
+/// Why a file that was once uploaded in full can't be downloaded. Its state is then
+/// [`FileState::Incomplete`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Absence {
+    /// No reachable server has a good copy, but another server may have one.
+    Unreachable,
+    /// No server of the cluster has a good copy.
+    Lost,
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,4 +1,5 @@
-//! *Notes* on a message: a vote in its poll, the closing of that poll, or the preview of its link.
+//! *Notes* on a message: a vote in its poll, the closing of that poll, the preview of its link, or
+//! the fact that its file was uploaded in full.
 //!
 //! A [`MessageNote`] is stored as a reaction, so it is merged, delivered and erased like one. The
 //! whole note is encoded in the reaction's *name*, which is the field that normally holds the
@@ -27,6 +28,7 @@ const CLOSE: &str = "\u{1}c";
 const LASTING_VOTE: &str = "\u{1}V";
 const LASTING_CLOSE: &str = "\u{1}C";
 const PREVIEW: &str = "\u{1}p";
+const WHOLE: &str = "\u{1}W";
 
 /// What a linked page says about itself. No field contains a line break.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
@@ -42,7 +44,7 @@ pub struct PagePreview {
     pub description: String,
 }
 
-/// A vote, a poll's closing or a link preview, which is added to a message.
+/// Something other than an emoji that is added to a message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum MessageNote {
@@ -57,6 +59,9 @@ pub enum MessageNote {
     Close,
     /// Sets the message's link preview, or removes it with `None`.
     Preview(Option<PagePreview>),
+    /// A server has had all of the message's file. If none has it later, the file is therefore
+    /// lost, and not an unfinished upload. This note is only for servers.
+    Whole,
 }
 
 /// The released name of [`MessageNote`].
@@ -70,7 +75,7 @@ impl MessageNote {
         let emoji = match self {
             Self::Vote(choices, id) => format!("{LASTING_VOTE}{choices} {id}"),
             Self::Close => LASTING_CLOSE.into(),
-            Self::Preview(_) => return self.to_annotation(),
+            Self::Preview(_) | Self::Whole => return self.to_annotation(),
         };
         AnnotationKind::Reaction { emoji, added: true }
     }
@@ -88,6 +93,7 @@ impl MessageNote {
         let emoji = match self {
             Self::Vote(choices, id) => format!("{VOTE}{choices} {id}"),
             Self::Close => CLOSE.into(),
+            Self::Whole => WHOLE.into(),
             Self::Preview(None) => PREVIEW.into(),
             Self::Preview(Some(PagePreview { link, site, title, description })) => {
                 format!("{PREVIEW}{link}\n{site}\n{title}\n{description}")
@@ -111,6 +117,7 @@ impl MessageNote {
                 Some(Self::Vote(choices.parse().ok()?, id.parse().ok()?))
             }
             (CLOSE | LASTING_CLOSE, _) => Some(Self::Close),
+            (WHOLE, _) => Some(Self::Whole),
             (PREVIEW, rest) => Some(Self::Preview(parse_preview(rest))),
             _ => None,
         }

@@ -18,9 +18,11 @@
 //!
 //! - `files/claims.rs`: announcing files to the peers
 //! - `files/copies.rs`: counting copies
+//! - `files/notes.rs`: which files were once whole
 
 mod claims;
 mod copies;
+mod notes;
 
 pub(crate) use claims::RANGES_MAX;
 
@@ -38,6 +40,7 @@ use chatty_protocol::wire::frame::{FileClaims, FileRange};
 
 use crate::io::Peer;
 use crate::store::files::FileRow;
+use notes::WholeNotes;
 
 /// How often an upload in progress is announced.
 const UPLOAD_REPEAT: Duration = Duration::from_secs(2);
@@ -155,6 +158,8 @@ pub struct FileLedger {
     by_room: BTreeSet<(RoomId, MessageRef)>,
     /// The live files that are not whole here.
     missing: BTreeSet<FileKey>,
+    /// The live files that are not known to have the note that they were once whole.
+    notes: WholeNotes,
     /// The number and size of each account's live files in each conversation.
     usage: BTreeMap<(AccountId, RoomId), Usage>,
     /// The declared size of all live files.
@@ -233,6 +238,12 @@ impl FileLedger {
                 self.live.remove(&key)
             }
         };
+
+        if row.is_none() {
+            self.notes.remove(key);
+        } else if replaced.is_none() {
+            self.notes.add(key);
+        }
 
         self.update_usage(&message, replaced.map(|file| file.row), row);
         self.on_file_changed(key);
@@ -346,6 +357,11 @@ impl FileLedger {
         let has_changed = if is_whole { whole.insert(key) } else { whole.remove(&key) };
 
         if has_changed {
+            if is_whole {
+                self.notes.on_whole(key);
+            } else {
+                self.notes.on_copy_gone(key);
+            }
             self.own.uploads.remove(&key);
             self.unannounced.insert(key);
             self.on_file_changed(key);
@@ -384,6 +400,9 @@ impl FileLedger {
             .entry(link)
             .or_insert_with(|| PeerFiles { peer: peer.clone(), holdings: Holdings::default() });
         peer_files.holdings.apply(now, claims);
+        for key in &claims.whole {
+            self.notes.on_whole(*key);
+        }
 
         // Spare links wait while the carrier is busy, so that a file crosses between sites only
         // once.
@@ -479,6 +498,12 @@ impl FileLedger {
     /// Whether this server or a linked one holds a file whole.
     pub(crate) fn is_held(&self, key: FileKey) -> bool {
         self.is_whole(key) || self.peers.values().any(|files| files.holdings.whole.contains(&key))
+    }
+
+    /// Whether a client is uploading a file to this server or to a linked one.
+    fn is_uploading(&self, now: Time, key: FileKey) -> bool {
+        self.own.is_receiving(now, key)
+            || self.peers.values().any(|files| files.holdings.is_receiving(now, key))
     }
 
     /// The event of a live file's message.

@@ -13,11 +13,16 @@
 //! 2. The peer knows from its messages which files exist, and hashes the same ranges. It answers
 //!    with the ranges that match (`KnownFileRanges`), and counts their files as claimed.
 //! 3. This server lists only the files outside those ranges.
+//!
+//! No frame marks the end of a listing, and a peer without files sends none at all. So each request
+//! for a part of a listing is followed by a ping. The listing is complete once the last one is
+//! answered.
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::event::Identity;
-use chatty_protocol::types::file::{FileKey, FileState};
+use chatty_protocol::types::file::{Absence, FileKey, FileState};
 use chatty_protocol::types::id::{LinkId, ServerName};
+use chatty_protocol::types::server::ServerState;
 use chatty_protocol::types::setting_table::FILES;
 use chatty_protocol::types::time::Time;
 use chatty_protocol::wire::frame::{FILES_FROM, FileClaims, FileRange, Frame};
@@ -42,6 +47,38 @@ impl Node {
     #[doc(hidden)]
     pub fn file_state(&self, now: Time, message: &Identity) -> Option<(FileState, usize)> {
         self.broadcast.file_state(now, message)
+    }
+
+    /// Why a message's file can't be downloaded although it was once whole. Returns `None` for any
+    /// other file.
+    #[doc(hidden)]
+    pub fn file_absence(&self, now: Time, message: &Identity) -> Option<Absence> {
+        if !self.broadcast.files.is_absent(now, FileKey::of(message)) {
+            return None;
+        }
+        Some(if self.knows_all_copies() { Absence::Lost } else { Absence::Unreachable })
+    }
+
+    /// The messages whose files are known to be lost, oldest first.
+    #[doc(hidden)]
+    pub fn lost_files(&self, now: Time) -> Vec<Identity> {
+        if self.knows_all_copies() {
+            self.broadcast.files.absent(now).collect()
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// Whether this server has the complete listing of every other member, at every site. A server
+    /// that is catching up doesn't judge, because it may lack the deletion of a file.
+    fn knows_all_copies(&self) -> bool {
+        let has_listing = |name: &ServerName| {
+            let mut links = self.links.iter();
+            links.any(|(link, peer)| peer.slot == *name && self.health.is_confirmed(*link))
+        };
+        let has_all_listings = self.members().others().all(|server| has_listing(&server.name));
+        (has_all_listings || bug!(LostWhileAway))
+            && self.reported_state() != ServerState::CatchingUp
     }
 
     /// Starts the listing for a new link, if there are files to list and the peer understands
@@ -82,6 +119,7 @@ impl Node {
             }
         }
         self.broadcast.send_control(link, Frame::KnownFileRanges(known));
+        self.health.confirm(now, link);
     }
 
     /// Handles a peer's answer to the hashed ranges, and starts listing the other files (step 3).
@@ -122,6 +160,7 @@ impl Node {
         if claims.has_more {
             let request = FileClaims { wants_more: true, ..FileClaims::default() };
             self.broadcast.send_control(link, Frame::Files(request));
+            self.health.confirm(now, link);
         }
         if claims.wants_more {
             self.continue_listing(link);

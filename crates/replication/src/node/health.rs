@@ -74,6 +74,9 @@ struct LinkHealth {
     /// When the last pong arrived. Unlike other frames, it proves that the link works in both
     /// directions.
     answered_at: Time,
+    /// Until a ping from this time or later is answered, control frames that the peer owes may
+    /// still be on their way. `None` once it has been answered.
+    unconfirmed_since: Option<Time>,
     /// When to send the next ping.
     ping_at: Time,
     /// If the kernel has hinted that the peer is gone, the link is closed at this time unless a
@@ -170,6 +173,7 @@ impl Health {
             server_name,
             heard_at: now.time,
             answered_at: now.time,
+            unconfirmed_since: Some(now.time),
             ping_at: now.time,
             probe_until: None,
             is_suspect: false,
@@ -230,7 +234,23 @@ impl Health {
 
         health.round_trip.add(rtt);
         health.answered_at = now.time;
+        health.unconfirmed_since.take_if(|since| since.as_micros() <= pong.sent_micros);
         is_fresh
+    }
+
+    /// Pings a link at once, after a request on its control stream. The stream is ordered, so the
+    /// pong confirms that the response has arrived.
+    pub(crate) fn confirm(&mut self, now: Time, link: LinkId) {
+        if let Some(health) = self.links.get_mut(&link) {
+            health.unconfirmed_since = Some(now);
+            health.ping_at = now;
+        }
+    }
+
+    /// Whether the control frames have arrived that the peer sent when the link came up, and in
+    /// response to the requests before the last [`Self::confirm`].
+    pub(crate) fn is_confirmed(&self, link: LinkId) -> bool {
+        self.links.get(&link).is_some_and(|health| health.unconfirmed_since.is_none())
     }
 
     /// Whether the peer has answered a ping within the link's timeout for suspicion.
@@ -371,6 +391,20 @@ mod tests {
             );
         }
         seen
+    }
+
+    #[test]
+    fn only_the_answer_to_a_later_ping_confirms_a_request() {
+        assert!(!linked().is_confirmed(LINK));
+        let mut health = near();
+        assert!(health.is_confirmed(LINK));
+
+        health.confirm(ms(5).time, LINK);
+        assert_eq!(health.due(ms(5)), [HealthAction::Ping(LINK)]);
+        health.pong(ms(6), LINK, Ping { sent_micros: 4000, clock_ms: 6 });
+        assert!(!health.is_confirmed(LINK));
+        health.pong(ms(7), LINK, Ping { sent_micros: 5000, clock_ms: 7 });
+        assert!(health.is_confirmed(LINK));
     }
 
     #[test]

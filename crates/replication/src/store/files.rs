@@ -8,6 +8,7 @@
 use chatty_protocol::types::event::Identity;
 use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::id::EventId;
+use chatty_protocol::types::note::MessageNote;
 use chatty_protocol::wire::session::Line;
 
 use super::annotations::AnnotationReader;
@@ -56,4 +57,14 @@ pub fn look_up<S: StoreReader>(store: &S, message: &Identity) -> Result<FileLook
     let Some(entry) = annotations.find(message)? else { return Ok(FileLookup::Unknown) };
     let Some(file) = entry.event.details().file else { return Ok(FileLookup::Unknown) };
     Ok(FileLookup::Live(entry, file))
+}
+
+/// Whether a message has the note that its file was once whole on some server.
+///
+/// # Errors
+/// A read failed.
+#[doc(hidden)]
+pub fn has_whole_note<S: StoreReader>(store: &S, message: &Identity) -> Result<bool, S::Error> {
+    let reactions = store.annotations(message)?.unwrap_or_default().reactions;
+    Ok(reactions.iter().any(|stored| MessageNote::parse(&stored.emoji) == Some(MessageNote::Whole)))
 }

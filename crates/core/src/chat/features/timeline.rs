@@ -2,8 +2,8 @@
 //!
 //! - Sending: `replies`, `urgent`, `tagged`, `files`, and `plans` for scheduled messages and
 //!   reminders.
-//! - Adding to a message: `annotations` for edits, deletions and reactions, `pins`, `polls` and
-//!   `previews`.
+//! - Adding to a message: `annotations` for edits, deletions and reactions, `pins`, `polls`,
+//!   `previews`, and `whole_notes` for the record that its file was uploaded in full.
 //! - Reading: `history`, `read_messages`, `latest`, `file_list`, `search`, and `compare` for
 //!   checking a client's cache.
 //! - What is unread: `conversations`, `mark_read`, `activity` and `flags`.
@@ -32,5 +32,6 @@ pub mod signals;
 pub mod tagged;
 pub mod typing;
 pub mod urgent;
+pub(crate) mod whole_notes;
 #[cfg(test)]
 mod tests;

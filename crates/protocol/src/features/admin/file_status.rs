@@ -6,6 +6,11 @@
 use chatty_derive::{Fields, update};
 use serde::{Deserialize, Serialize};
 
+use crate::types::id::Mid;
+
+/// The most lost files that a server names at a time, in [`IncompleteFiles`] or in its log.
+pub const LOST_LISTED_MAX: usize = 20;
+
 /// Counts the files that a server knows of from their messages, and those that it lacks. If there
 /// are any files, this precedes the `Status` that a session requests without attaching.
 #[update(38)]
@@ -28,4 +33,21 @@ impl FileStatus {
     pub const fn whole(&self) -> u64 {
         self.count.saturating_sub(self.to_fetch).saturating_sub(self.incomplete)
     }
+}
+
+/// Says why the files that `FileStatus` counts as `incomplete` are so. It follows that update if
+/// there are any.
+#[update(164)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Fields)]
+#[non_exhaustive]
+pub struct IncompleteFiles {
+    /// How many are not known to have ever been uploaded in full.
+    pub unfinished: u64,
+    /// How many were uploaded in full, and have no good copy on any server of the cluster.
+    pub lost: u64,
+    /// How many the server can't judge, usually because it has not heard from every other server.
+    pub undecided: u64,
+    /// The room and the message ID of up to [`LOST_LISTED_MAX`] lost files. Anyone can ask for the
+    /// status, so only public rooms are included.
+    pub listed: Vec<(String, Mid)>,
 }

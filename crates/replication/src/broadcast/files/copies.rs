@@ -58,8 +58,7 @@ impl Broadcast {
         let peers_with_copy = ledger.peers_where(|holdings| holdings.whole.contains(&key));
         let servers_with_copy: BTreeSet<&ServerName> = peers_with_copy.chain(this_server).collect();
 
-        let is_uploading = ledger.own.is_receiving(now, key)
-            || ledger.peers.values().any(|files| files.holdings.is_receiving(now, key));
+        let is_uploading = ledger.is_uploading(now, key);
         let has_quorum = self.is_file_on_quorum(key) || bug!(FileOnMinority);
         let is_message_replicated =
             self.replicated_upto(event.log) >= event.seq || bug!(FileBeforeMessage);

@@ -1,10 +1,17 @@
 //! Builds [`FileStatus`], which says how many of the cluster's uploaded files a server holds. It is
-//! sent with the server's status.
+//! sent with the server's status, and so is [`IncompleteFiles`], which says whether any are lost.
 
-pub use chatty_protocol::features::admin::file_status::FileStatus;
-use chatty_protocol::features::admin::file_status::FileStatusFields;
+pub use chatty_protocol::features::admin::file_status::{FileStatus, IncompleteFiles};
+use chatty_protocol::features::admin::file_status::{
+    FileStatusFields, IncompleteFilesFields, LOST_LISTED_MAX,
+};
 
+use crate::chat::access;
+use crate::chat::state::ReplicatedState;
+use crate::node::Node;
 use crate::node::files::{FileLedger, FileTotals};
+use crate::types::event::Identity;
+use crate::types::time::Time;
 
 /// Summarizes this server's record of files. Returns `None` if there is no file that it should
 /// hold.
@@ -25,4 +32,42 @@ pub(crate) fn file_status(ledger: &FileLedger) -> Option<FileStatus> {
         incomplete: incomplete as u64,
     };
     Some(fields.build())
+}
+
+/// Explains the files that `status` counts as incomplete, for a client without an account. Returns
+/// `None` if there are none.
+pub(crate) fn incomplete_files(
+    state: &ReplicatedState,
+    node: &Node,
+    now: Time,
+    status: FileStatus,
+) -> Option<IncompleteFiles> {
+    if status.incomplete == 0 {
+        return None;
+    }
+
+    // The client could be an external member, who must not learn even the names of public rooms.
+    let names_public_rooms = !state.has_external_members();
+    let in_public_room = |message: &Identity| {
+        let name = state.name(message.room)?;
+        let may_be_named = names_public_rooms && access::is_public(state, message.room);
+        may_be_named.then(|| (name.to_owned(), message.mid))
+    };
+    let lost_files = node.lost_files(now);
+    let listed = lost_files.iter().filter_map(in_public_room).take(LOST_LISTED_MAX).collect();
+
+    let lost = lost_files.len() as u64;
+    let unfinished = node.broadcast.files.unfinished_count() as u64;
+    let undecided = status.incomplete.saturating_sub(lost + unfinished);
+    Some(IncompleteFilesFields { unfinished, lost, undecided, listed }.build())
+}
+
+/// Describes the oldest lost files for the operator, each by its sender, room and message.
+pub(crate) fn describe_lost_files(state: &ReplicatedState, node: &Node, now: Time) -> Vec<String> {
+    let describe = |message: Identity| {
+        let sender = state.display_name(message.account);
+        let room = state.name(message.room).unwrap_or("a direct conversation");
+        format!("the file that {sender} sent in {room} as message {}", message.mid)
+    };
+    node.lost_files(now).into_iter().take(LOST_LISTED_MAX).map(describe).collect()
 }

@@ -12,7 +12,7 @@ use chatty_protocol::features::FeatureUpdate as _;
 
 use crate::chat::Chat;
 use crate::chat::access::{self, DirectoryVisibility};
-use crate::chat::features::admin::file_status::file_status;
+use crate::chat::features::admin::file_status::{file_status, incomplete_files};
 use crate::chat::features::admin::sites::network_status;
 use crate::chat::lists::split_into_chunks;
 use crate::chat::sessions::Phase;
@@ -63,6 +63,9 @@ impl Chat {
             self.sessions.all.get(&id).is_some_and(|session| matches!(session.phase, Phase::New));
         if is_unattached && let Some(files) = file_status(&node.broadcast.files) {
             self.answer(node, id, files.to_item());
+            if let Some(incomplete) = incomplete_files(&self.state, node, now.time, files) {
+                self.answer(node, id, incomplete.to_item());
+            }
         }
         if is_unattached && !status.links.is_empty() {
             let network = network_status(node);
