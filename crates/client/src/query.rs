@@ -16,7 +16,7 @@ use bytes::{BufMut as _, BytesMut};
 use chatty_net::{Connection, Endpoint, FrameReader, FrameWriter, RecvStream, Trust};
 use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::check_name::CheckName;
-use chatty_protocol::features::admin::file_status::FileStatus;
+use chatty_protocol::features::admin::file_status::{FileStatus, IncompleteFiles};
 use chatty_protocol::features::admin::health::{GetHealth, HealthReport, HealthWarnings};
 use chatty_protocol::features::admin::roster::{GetRoster, ServerRoster};
 use chatty_protocol::features::admin::sites::NetworkStatus;
@@ -80,6 +80,9 @@ pub struct FullStatus {
     pub status: Status,
     /// The counts of the server's files, or `None` if no message has a file.
     pub files: Option<FileStatus>,
+    /// Why some files are incomplete. It is `None` if none is, and for a server before version
+    /// 0.6.0.
+    pub incomplete_files: Option<IncompleteFiles>,
     /// The server's site and the load of its links. It is `None` for a server before version 0.3.0.
     pub network: Option<NetworkStatus>,
 }
@@ -95,6 +98,7 @@ pub async fn full_status(
 ) -> Result<FullStatus, String> {
     let mut rooms = Vec::new();
     let mut files: Option<FileStatus> = None;
+    let mut incomplete_files: Option<IncompleteFiles> = None;
     let mut network: Option<NetworkStatus> = None;
     let request = Request::Status(Plain { request: FIRST_REQUEST });
     run_query(cluster, route, limit, &[request], |item| {
@@ -102,6 +106,9 @@ pub async fn full_status(
         if let Item::Fact(update) = &item {
             if let Some(received) = FileStatus::read(update) {
                 files = Some(received);
+            }
+            if let Some(received) = IncompleteFiles::read(update) {
+                incomplete_files = Some(received);
             }
             if let Some(received) = NetworkStatus::read(update) {
                 network = Some(received);
@@ -116,7 +123,12 @@ pub async fn full_status(
         }
 
         let status = Status { rooms: std::mem::take(&mut rooms), ..part };
-        Some(FullStatus { status, files, network: network.take() })
+        Some(FullStatus {
+            status,
+            files,
+            incomplete_files: incomplete_files.take(),
+            network: network.take(),
+        })
     })
     .await
 }

@@ -208,6 +208,7 @@ impl Monitor {
 
             let conditions = conditions::find(&observation, &host);
             let mut problems = tracker.update(observation.uptime, conditions);
+            log_lost_files(&self.last_check().host.lost_files, &host.lost_files);
             let check = Check { host, problems: problems.clone() };
             let previous_problems = std::mem::replace(&mut *self.last_check(), check).problems;
             log_quorum_change(&previous_problems, &problems);
@@ -270,6 +271,7 @@ impl Monitor {
         let recent_faults = self.inbox.request(|replica, _| replica.recent_faults()).await;
         let logs = self.inbox.request(|replica, _| replica.durable().len()).await;
         let state_bytes = self.inbox.request(|replica, _| replica.estimated_state_bytes()).await;
+        let lost_files = self.inbox.request(|replica, now| replica.describe_lost_files(now)).await;
         let backups = self.backups.borrow().clone();
 
         let mut findings = Findings::default();
@@ -300,6 +302,7 @@ impl Monitor {
             settings: self.configured_settings.overridden_by(&cluster_settings),
             files_limit: cluster_settings.number(FILES).unwrap_or(FILES_MAX),
             logs: logs.unwrap_or_default(),
+            lost_files: lost_files.unwrap_or_default(),
             search_index_lag: self.search.lag(),
             paging: paging.unwrap_or_default(),
             are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),
@@ -346,6 +349,11 @@ fn memory_budget(config: &Config) -> Option<u64> {
     let configured = read_memory_from(&config.file).unwrap_or(u64::MAX);
     let budget = configured.min(crate::system::memory::budget());
     (budget < u64::MAX).then_some(budget)
+/// Logs the lost files that the previous check did not know of.
+fn log_lost_files(previous: &[String], current: &[String]) {
+    for file in current.iter().filter(|file| !previous.contains(file)) {
+        tracing::error!("{file} is lost: no server has a good copy");
+    }
 }
 
 /// Logs when the quorum is lost or restored. Other problems are logged where they arise.

@@ -448,6 +448,7 @@ health-site-away = Der Standort von { $server } ist schon zu lange ohne Verbindu
 health-disk-nearly-full = Die Festplatte von { $server } ist fast voll.
 health-disk-full = Die Festplatte von { $server } ist voll.
 health-no-space-for-files = { $server } hat keinen Platz für weitere Dateien.
+health-files-lost = Einige Anhänge sind verloren gegangen. Weder { $server } noch ein anderer Server hat sie.
 health-files-behind = Auf { $server } fehlen Dateien, die andere Server haben.
 health-file-limit-near = Der Dateispeicher hat sein Limit fast erreicht.
 health-disk-failing = Die Festplatte von { $server } meldet Fehler.

@@ -497,6 +497,7 @@ health-site-away = The site of { $server } has been disconnected for too long.
 health-disk-nearly-full = The disk of { $server } is nearly full.
 health-disk-full = The disk of { $server } is full.
 health-no-space-for-files = { $server } has no space for more files.
+health-files-lost = Some attachments are lost. Neither { $server } nor any other server has them.
 health-files-behind = { $server } lacks files that other servers have.
 health-file-limit-near = File storage is close to its limit.
 health-disk-failing = The disk of { $server } is failing.

@@ -472,6 +472,7 @@ health-site-away = La sede de { $server } lleva demasiado tiempo desconectada.
 health-disk-nearly-full = El disco de { $server } está casi lleno.
 health-disk-full = El disco de { $server } está lleno.
 health-no-space-for-files = { $server } no tiene espacio para más archivos.
+health-files-lost = Se han perdido algunos archivos adjuntos. No los tiene { $server } ni ningún otro servidor.
 health-files-behind = A { $server } le faltan archivos que tienen otros servidores.
 health-file-limit-near = El almacenamiento de archivos está cerca de su límite.
 health-disk-failing = El disco de { $server } está fallando.

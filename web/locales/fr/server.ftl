@@ -452,6 +452,7 @@ health-site-away = Le site de { $server } est déconnecté depuis trop longtemps
 health-disk-nearly-full = Le disque de { $server } est presque plein.
 health-disk-full = Le disque de { $server } est plein.
 health-no-space-for-files = { $server } n’a plus de place pour d’autres fichiers.
+health-files-lost = Des pièces jointes sont perdues. Ni { $server } ni aucun autre serveur ne les possède.
 health-files-behind = Il manque à { $server } des fichiers présents sur d’autres serveurs.
 health-file-limit-near = Le stockage des fichiers approche de sa limite.
 health-disk-failing = Le disque de { $server } est défaillant.

@@ -460,6 +460,7 @@ health-site-away = { $server } の拠点が長時間切断されています。
 health-disk-nearly-full = { $server } のディスクの空きが残りわずかです。
 health-disk-full = { $server } のディスクに空きがありません。
 health-no-space-for-files = { $server } にはこれ以上ファイルを保存できません。
+health-files-lost = 一部の添付ファイルが失われました。{ $server } にも他のサーバーにもありません。
 health-files-behind = 他のサーバーにあるファイルの一部が { $server } にありません。
 health-file-limit-near = ファイル容量が上限に近づいています。
 health-disk-failing = { $server } のディスクに障害が発生しています。

@@ -272,8 +272,8 @@ impl Schedule {
         Ok(Handle::current().block_on(inbox.request(can_do_better)) == Some(true))
     }
 
-    /// Whether the `new` backup lacks a file that the last complete one has. To the servers, a file
-    /// that they have all lost looks like an unfinished upload, so only a backup can reveal it.
+    /// Whether the `new` backup lacks a file that the last complete one has. A backup doesn't say
+    /// why a file is missing, and a lost one must not pass for an unfinished upload.
     fn has_lost_files(&self, new: &Path) -> Result<bool, BackupError> {
         // A server outside the main site drops files that it can fetch again, so those aren't lost.
         let is_outside_main_site =

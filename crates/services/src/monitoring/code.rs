@@ -114,6 +114,10 @@ codes! {
     /// [files](../operate/manual.md#attachments). Chat goes on. Only reported if the cluster has files.
     /// - What to do: Free some space.
     NoSpaceForFiles = "no_space_for_files",
+    /// No server has a good copy of a file that was uploaded in full.
+    /// - Reported after: 5 s
+    /// - What to do: Run `chatty verify`. [Bring the file back, or delete its message](../operate/something-is-lost.md#an-attachment-is-lost).
+    FilesLost = "files_lost",
     /// The server lacks files that other servers have.
     /// - Reported after: 30 min
     /// - What to do: Watch `chatty status`. If the number doesn't fall, read the server's log, and check its disk

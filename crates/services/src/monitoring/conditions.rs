@@ -89,6 +89,7 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.availability(&host.recent_faults);
     search.stored_events();
     search.files(host);
+    search.lost_files(host);
     search.file_limits(host);
     search.clock();
     search.site_clocks(host);
@@ -307,6 +308,20 @@ impl<'a> Search<'a> {
             );
             self.add(Code::FilesBehind, summary, action).grace = TRANSFER_GRACE;
         }
+    }
+
+    /// Reports that no server has a file that was once whole.
+    fn lost_files(&mut self, host: &Host) {
+        if host.lost_files.is_empty() {
+            return;
+        }
+
+        let first = self.first_server();
+        let summary =
+            format!("Attachments are lost: neither {first} nor any other server has a good copy.");
+        let action = "Run `chatty verify` to list them. Copy them back from a backup, have their \
+                      senders attach them again, or delete their messages.";
+        self.add(Code::FilesLost, summary, action).about(first).grace = RESTART_GRACE;
     }
 
     /// Reports that the uploaded files are near the cluster's limit on their number or total size.

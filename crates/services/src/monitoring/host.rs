@@ -43,6 +43,9 @@ pub(super) struct Host {
     pub(super) files_limit: usize,
     /// The number of logs on this server's disk.
     pub(super) logs: usize,
+    /// Descriptions of the oldest lost attachments. They name private rooms, so they are only
+    /// logged.
+    pub(super) lost_files: Vec<String>,
     /// The number of events that the search index lacks, or `None` if the index is turned off.
     pub(super) search_index_lag: Option<u64>,
     /// What is wrong with paging, which notifies whoever is on call of an alert.

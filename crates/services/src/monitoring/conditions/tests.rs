@@ -100,6 +100,7 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
     (|_, host| set_free(host, 2 * GIB - 1, 100 * GIB), "disk_nearly_full", "s1", 0),
     (|it, _| it.files.files = 1, "no_space_for_files", "s1", 0),
     (|it, _| it.files.to_fetch = 1, "files_behind", "s1", 1800),
+    (|_, host| host.lost_files = vec!["a file".into()], "files_lost", "s1", 5),
     (|it, _| (it.files.bytes, it.file_bytes_limit) = (91, 100), "file_limit_near", "s1", 0),
     (
         |it, host| (it.files.files, host.files_limit, host.disk) = (91, 100, None),

@@ -4,16 +4,19 @@
 //!    many files it has yet to fetch. They *agree* if the counts and digests are equal and no files
 //!    are missing. Replication may be under way, so the comparison is repeated for a while.
 //! 2. One server after another rereads its whole disk, and reports any damage.
+//! 3. Files that no server has any more are reported as lost. Unfinished uploads are no problem.
 //!
 //! A server in another location may be behind NAT, so it is queried through a server that is linked
 //! to it. [`Routes`] learns these routes from the answers of the first step.
+
+mod lost_files;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chatty_client::query::{self, Route};
 use chatty_client::{Cluster, sanitize};
-use chatty_protocol::features::admin::file_status::FileStatus;
+use chatty_protocol::features::admin::file_status::{FileStatus, IncompleteFiles};
 use chatty_protocol::session::Status;
 use serde::Serialize;
 
@@ -60,7 +63,7 @@ struct AgreeObject<'a> {
     reason: Option<&'a str>,
 }
 
-/// What the two steps have found out. Servers are identified by name.
+/// What the steps have found out. Servers are identified by name.
 #[derive(Debug, Default)]
 struct Verdict {
     /// Why the servers that answered don't agree: the first room that differs, or missing files.
@@ -71,9 +74,25 @@ struct Verdict {
     damaged: Vec<String>,
     /// The file counts of each server that has any files.
     files: BTreeMap<String, FileStatus>,
+    /// Why files are incomplete, according to each server that has such files and can tell.
+    incomplete: BTreeMap<String, IncompleteFiles>,
 }
 
 impl Verdict {
+    /// The report of the server that knows of the most lost files, or `None` if no file is lost. A
+    /// server only calls a file lost once it has heard from all others, so one report is enough.
+    fn loss(&self) -> Option<&IncompleteFiles> {
+        self.incomplete.values().filter(|files| files.lost > 0).max_by_key(|files| files.lost)
+    }
+
+    /// Whether no server can tell yet if some files are lost, although all servers run. That is so
+    /// for a moment after a restart.
+    fn is_loss_undecided(&self) -> bool {
+        self.unreachable.is_empty()
+            && !self.incomplete.is_empty()
+            && self.incomplete.values().all(|files| files.undecided > 0)
+    }
+
     /// Describes the problems in a cluster of this size. Returns `None` if there are none.
     fn describe(&self, server_count: usize) -> Option<String> {
         let mut problems = Vec::new();
@@ -91,6 +110,10 @@ impl Verdict {
         if !self.damaged.is_empty() {
             let names = self.damaged.join(", ");
             problems.push(format!("not verified: the disk of {names}"));
+        }
+
+        if let Some(files) = self.loss() {
+            problems.push(format!("{} lost", printer::count(files.lost, "file is", "files are")));
         }
         if problems.is_empty() { None } else { Some(problems.join("; ")) }
     }
@@ -127,13 +150,23 @@ pub async fn run(cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
             files,
         };
         out.print(&object, |_| match problem {
-            None => format!("{name}: {}", describe_intact(events, files)),
+            None => {
+                format!("{name}: {}", describe_intact(events, files, verdict.incomplete.get(&name)))
+            }
             Some(problem) => format!("{name}: {}", sanitize::one_line(problem)),
         })?;
 
         if !is_healthy && !verdict.unreachable.contains_key(&name) {
             verdict.damaged.push(name);
         }
+    }
+
+    // The damage that the servers have just found may have been in the last copy of a file.
+    if !verdict.damaged.is_empty() {
+        query_statuses(cluster, &mut routes, &mut verdict).await;
+    }
+    if let Some(files) = verdict.loss() {
+        lost_files::print(files, out)?;
     }
 
     match verdict.describe(targets(cluster).len()) {
@@ -148,13 +181,24 @@ fn route_to<'a>(routes: &'a Routes, name: &'a str, address: &'a str) -> (Route<'
 }
 
 /// Describes a disk without damage.
-fn describe_intact(events: u64, files: Option<FileStatus>) -> String {
+fn describe_intact(
+    events: u64,
+    files: Option<FileStatus>,
+    incomplete: Option<&IncompleteFiles>,
+) -> String {
     let Some(files) = files else { return format!("{events} events read, all intact") };
     let complete = printer::count(files.whole(), "file", "files");
     let mut text = format!("{events} events and {complete} read, all intact");
-    if files.incomplete > 0 {
-        let incomplete = printer::count(files.incomplete, "file", "files");
-        text += &format!("; {incomplete} not complete on any reachable server");
+
+    // An older server doesn't say why files are incomplete. Lost files are reported at the end.
+    let unfinished = incomplete.map_or(0, |incomplete| incomplete.unfinished);
+    let undecided = incomplete.map_or(files.incomplete, |incomplete| incomplete.undecided);
+    if unfinished > 0 {
+        text += &format!("; {} not finished", printer::count(unfinished, "upload", "uploads"));
+    }
+    if undecided > 0 {
+        let undecided = printer::count(undecided, "file", "files");
+        text += &format!("; {undecided} not complete on any reachable server");
     }
     text
 }
@@ -220,7 +264,8 @@ async fn compare_servers(
         let has_time_left = now < *deadline.get_or_insert(now + AGREEMENT_TIMEOUT);
 
         verdict.difference = first_difference(&statuses).or_else(|| missing_files(&verdict.files));
-        if verdict.difference.is_some() && has_time_left {
+        let is_unsettled = verdict.difference.is_some() || verdict.is_loss_undecided();
+        if is_unsettled && has_time_left {
             tokio::time::sleep(POLL_INTERVAL).await;
             continue;
         }
@@ -230,8 +275,8 @@ async fn compare_servers(
     }
 }
 
-/// Asks one server after another for its status, and returns the answers. Updates `verdict.files`
-/// and `verdict.unreachable`. A server that is already unreachable is not asked again.
+/// Asks one server after another for its status, and returns the answers. Updates the verdict's
+/// files and unreachable servers. A server that is already unreachable is not asked again.
 async fn query_statuses(
     cluster: &Cluster,
     routes: &mut Routes,
@@ -239,6 +284,7 @@ async fn query_statuses(
 ) -> Vec<Status> {
     let mut statuses = Vec::new();
     verdict.files.clear();
+    verdict.incomplete.clear();
     for (name, address) in targets(cluster) {
         if verdict.unreachable.contains_key(&name) {
             continue;
@@ -254,6 +300,9 @@ async fn query_statuses(
                     routes.learn(&address, &answer);
                 }
                 statuses.push(answer.status);
+                if let Some(incomplete) = answer.incomplete_files {
+                    verdict.incomplete.insert(name.clone(), incomplete);
+                }
                 if let Some(files) = answer.files {
                     verdict.files.insert(name, files);
                 }
