@@ -934,7 +934,7 @@ file: PreparedFile,
 caption: string,
 };
 
-export type FileStatus = "unknown" | "incomplete" | "uploading" | "stored" | "replicated";
+export type FileStatus = "unknown" | "incomplete" | "uploading" | "stored" | "replicated" | "unreachable" | "lost";
 
 export type FileSummary = {
 /** Its name. */

@@ -15,7 +15,7 @@ use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::files::{FileTickets, GetFileTickets};
 use chatty_protocol::features::timeline::read_messages::SELECTED_MAX;
 use chatty_protocol::time::Time;
-use chatty_protocol::types::file::FileState;
+use chatty_protocol::types::file::{Absence, FileState};
 
 use crate::conversations::Conversations;
 use crate::conversations::timeline::Timeline;
@@ -182,12 +182,19 @@ impl Tickets {
             let (_, file) = &mut self.files[index];
             file.ticket = Some(access.ticket);
 
-            // A replicated file stays so. A server that reports less can't reach all the copies.
-            if file.status != FileStatus::Replicated {
+            let absent = tickets.absent.iter().find(|(absent, _)| *absent == access.message);
+            let absence = absent.map(|(_, absence)| *absence);
+
+            // A replicated file stays so unless it is lost. A server that reports less can't reach
+            // all the copies.
+            if absence == Some(Absence::Lost) {
+                file.status = FileStatus::Lost;
+            } else if file.status != FileStatus::Replicated {
                 file.status = match access.state {
                     FileState::Replicated => FileStatus::Replicated,
                     FileState::Stored => FileStatus::Stored,
                     FileState::Uploading => FileStatus::Uploading,
+                    _ if absence.is_some() => FileStatus::Unreachable,
                     _ => FileStatus::Incomplete,
                 };
             }

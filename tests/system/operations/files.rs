@@ -125,6 +125,71 @@ fn verify_reports_damaged_and_vanished_files_which_are_then_repaired() {
 }
 
 #[test]
+fn lost_files_are_reported_until_they_come_back_or_are_deleted() {
+    let cluster = TestCluster::up(3);
+    let ann = cluster.user("ann").on("s1");
+    let upload = Upload::new(&cluster, "deck.bin", SIZE);
+    cluster.user("bob").send(ROOM, "hello");
+    let direct_mid = ann.upload("@bob", &random_file(cluster.folder(), "direct.bin", 100));
+    for server in cluster.names() {
+        cluster.wait_for_files(&server, 2);
+    }
+    let copy = upload.wait_on(&cluster, "s2");
+    let saved = cluster.folder().join("saved");
+    fs::copy(&copy, &saved).expect("the folder is ours");
+    for server in cluster.names() {
+        for file in cluster.stored_files(&server) {
+            flip(&file, 5);
+        }
+    }
+
+    // Anyone can run `verify`, so it only counts the file in the direct conversation.
+    let assert_lost = |count: u64, listed: &Value| {
+        eventually("verify reports the lost files", LONG, || {
+            let ran = ann.run(&["verify"]);
+            let lost = ran.objects.iter().find(|object| object["type"] == "lost");
+            let is_reported =
+                lost.is_some_and(|lost| lost["count"] == count && lost["files"] == *listed);
+            (is_reported && !ran.status.success()).then_some(()).ok_or_else(|| format!("{ran:?}"))
+        });
+    };
+    let listed = json!([{"room": ROOM, "mid": upload.mid}]);
+    assert_lost(2, &listed);
+    cluster.wait_for_log("s1", "the lost file", |line| {
+        line.contains(&direct_mid) && line.contains("is lost")
+    });
+    eventually("health reports the loss", LONG, || {
+        let ran = ann.run(&["health"]);
+        let mut problems = ran.objects[0]["problems"].as_array().into_iter().flatten();
+        let is_reported = problems.any(|problem| problem["code"] == "files_lost");
+        is_reported.then_some(()).ok_or_else(|| format!("{ran:?}"))
+    });
+
+    cluster.ok(&["down"]);
+    cluster.start_all();
+    cluster.wipe("s3");
+    cluster.wait_linked();
+    assert_lost(2, &listed);
+    let target = cluster.folder().join("downloaded");
+    let on_wiped = cluster.user("ann").on("s3");
+    let refused = on_wiped.refused(&["download", ROOM, &upload.mid, "-o", path(&target)]);
+    assert!(refused.contains("the file is lost"), "{refused}");
+
+    // One file comes back, as from a backup.
+    cluster.ok(&["stop", "s2"]);
+    fs::copy(&saved, &copy).expect("the folder is ours");
+    cluster.start_all();
+    assert_lost(1, &json!([]));
+    upload.assert_downloads(&ann);
+
+    ann.ok(&["delete-message", "@bob", &direct_mid]);
+    eventually("verify passes", LONG, || {
+        let ran = ann.run(&["verify"]);
+        ran.status.success().then_some(()).ok_or_else(|| format!("{ran:?}"))
+    });
+}
+
+#[test]
 fn damaged_only_copy_is_left_out_of_a_backup_and_reported() {
     let cluster = TestCluster::with_fixed_list(1);
     let damaged = Upload::new(&cluster, "a.bin", SIZE);
@@ -139,7 +204,11 @@ fn damaged_only_copy_is_left_out_of_a_backup_and_reported() {
     let errors = String::from_utf8_lossy(&done.stderr);
     assert!(done.status.success() && errors.contains("not in the backup (1 of 2)"), "{done:?}");
     let ann = cluster.user("ann");
-    assert!(!ann.run(&["verify"]).status.success());
+    // The first run finds the damage, and the second must still know of it.
+    for _ in 0..2 {
+        let refused = ann.refused(&["verify"]);
+        assert!(refused.contains("1 file is lost"), "{refused}");
+    }
     wait_for_count(&cluster, "s1", "incomplete", 1);
     restore(&cluster, &backup).expect("it is restored");
     cluster.start_all();

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use chatty_core::event::Identity;
 use chatty_core::store::files::FileLookup;
-use chatty_core::types::file::{Attachment, FileState, Part};
+use chatty_core::types::file::{Absence, Attachment, FileState, Part};
 use chatty_core::types::file_ticket::{Bearer, FileTicket};
 use chatty_core::wire::transfer::{
     RefusalCode, STORED_AT_SITE, STORED_WITHOUT_MAJORITY, TransferRefusal, TransferStatus,
@@ -213,7 +213,7 @@ impl Transfer {
         }
 
         if waited >= SEARCH_WAIT && self.status().await?.state == FileState::Incomplete {
-            let reason = "the upload was not finished, or the servers that have the file are down";
+            let reason = self.explain_incomplete().await;
             return Err(TransferRefusal::new(RefusalCode::Incomplete, reason));
         }
 
@@ -222,6 +222,19 @@ impl Transfer {
             return Err(unavailable("the file has not reached this server yet"));
         }
         Ok(())
+    }
+
+    /// Why no reachable server has the whole file.
+    async fn explain_incomplete(&self) -> &'static str {
+        let inbox = &self.files.0.services.inbox;
+        let message = self.ticket.message;
+        let absence = inbox.request(move |replica, now| replica.file_absence(now, &message)).await;
+        match absence.flatten() {
+            Some(Absence::Lost) => "the file is lost; ask its sender to attach it again",
+            Some(_) => "no reachable server has a good copy of the file; try again later",
+            // The upload may have finished at a server that has been unreachable ever since.
+            None => "the upload was not finished, or the servers that have the file are down",
+        }
     }
 
     /// Verifies and stores a part, which only the message's author may do. The part is durable once

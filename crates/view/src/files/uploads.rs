@@ -282,7 +282,8 @@ impl Files {
             let is_interrupted = match shown.state {
                 // A server still reports an upload, but this session has none for the file.
                 FileStatus::Uploading => shown.upload.is_none(),
-                FileStatus::Incomplete => true,
+                // Attaching a lost file again brings it back.
+                FileStatus::Incomplete | FileStatus::Lost => true,
                 _ => false,
             };
             if is_interrupted {

@@ -90,6 +90,10 @@ pub enum FileStatus {
     Stored,
     /// A majority of servers has all of it.
     Replicated,
+    /// It was uploaded in full, but no reachable server has a good copy.
+    Unreachable,
+    /// It was uploaded in full, but no server has a good copy any more.
+    Lost,
 }
 
 /// Identifies an upload within one session.

@@ -83,6 +83,8 @@ async fn file_that_nobody_uploads_is_reported_as_unfinished() {
         Err(TransferFailure::Refused(refusal)) => assert_eq!(refusal.code, RefusalCode::Incomplete),
         other => panic!("{other:?}"),
     }
+    let verified = cluster.user("bob").ok(&["verify"]);
+    assert_eq!(verified[1]["files"]["incomplete"], 1, "{verified:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]

@@ -162,7 +162,10 @@ impl Transfers {
         let ticket = match (file.state, file.ticket.clone()) {
             (FileStatus::Stored | FileStatus::Replicated, Some(ticket)) => ticket,
             (FileStatus::Uploading, _) => return Err(format!("{name} is still being uploaded.")),
-            (FileStatus::Incomplete, _) => {
+            (FileStatus::Lost, _) => {
+                return Err(format!("{name} is lost. Ask its sender to attach it again."));
+            }
+            (FileStatus::Incomplete | FileStatus::Unreachable, _) => {
                 return Err(format!(
                     "{name} can't be saved, because no running server has all of it."
                 ));

@@ -13,7 +13,7 @@ use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
 
 use crate::features::Feature;
-use crate::types::file::{Attachment, FileState};
+use crate::types::file::{Absence, Attachment, FileState};
 use crate::types::id::RoomId;
 use crate::types::message::{MessageRef, Reply};
 use crate::wire::session::{Level, RawRequest, Request, Send, Target};
@@ -77,13 +77,24 @@ pub struct GetFileTickets {
 
 /// The response to [`GetFileTickets`].
 #[update(34)]
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct FileTickets {
     /// The conversation.
     pub room: RoomId,
     /// An entry for each requested message, even if this server doesn't have the message.
     pub files: Vec<FileAccess>,
+    /// The incomplete files that are not unfinished uploads. Servers before version 0.6.0 leave
+    /// this out.
+    #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Vec::is_empty")]
+    pub absent: Vec<(MessageRef, Absence)>,
+}
+
+impl FileTickets {
+    /// Creates a response in which no file is absent.
+    pub const fn new(room: RoomId, files: Vec<FileAccess>) -> Self {
+        Self { room, files, absent: Vec::new() }
+    }
 }
 
 /// The ticket for a message's file, and the state of that file.

@@ -117,19 +117,23 @@ fn describe_changes(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<St
 
 /// The line for a change in a message's file, if the change is worth reporting.
 fn file_change(old: &FileSummary, new: &FileSummary) -> Option<String> {
-    use FileStatus::{Incomplete, Replicated, Stored, Unknown, Uploading};
+    use FileStatus::{Incomplete, Lost, Replicated, Stored, Unknown, Unreachable, Uploading};
     let name = &new.name;
 
     // `upload` is set only while this client uploads the file. Without it, there is no progress to
     // report, but only the file's state.
     let Some(old_upload) = &old.upload else {
         return match (old.state, new.state) {
-            (Uploading | Incomplete, Stored | Replicated) => {
+            (Uploading | Incomplete | Unreachable | Lost, Stored | Replicated) => {
                 Some(format!("{name} is ready. /save saves the latest file."))
             }
             (Unknown | Uploading, Incomplete) => {
                 Some(format!("The upload of {name} is not finished."))
             }
+            (Unknown | Uploading, Unreachable) => {
+                Some(format!("{name} is not available right now."))
+            }
+            (old_state, Lost) if old_state != Lost => Some(format!("{name} is lost.")),
             _ => None,
         };
     };

@@ -28,7 +28,7 @@ use crate::types::event::Msg;
 use crate::types::file::{Attachment, FileState};
 use crate::types::file_ticket::{Bearer, FileTicket};
 use crate::types::id::AccountId;
-use crate::types::message::{Extras, MessageRef};
+use crate::types::message::Extras;
 use crate::types::time::Now;
 use crate::types::translatable::Arg;
 use crate::wire::session::{ErrorReason, Line, ServerState};
@@ -221,18 +221,21 @@ impl FeatureHandler for GetFileTickets {
 
         let bearer = context.bearer();
         let now_ms = context.clock_ms();
-        let issue_ticket = |message: &MessageRef| {
+        let mut tickets = FileTickets::new(self.room, Vec::new());
+        for message in &self.messages {
             let identity = message.in_room(self.room);
             let mut file_state = context.file_state(&identity);
             let is_new = now_ms.saturating_sub(message.mid.unix_ms()) < UPLOAD_GRACE_MS;
-            if is_new && file_state == FileState::Incomplete {
+            if let Some(absence) = context.file_absence(&identity) {
+                tickets.absent.push((*message, absence));
+            } else if is_new && file_state == FileState::Incomplete {
                 file_state = FileState::Uploading;
             }
 
             let ticket = FileTicket::new(bearer, identity, now_ms);
-            FileAccess::new(*message, ticket.seal(context.token_key()), file_state)
-        };
-        let tickets = FileTickets::new(self.room, self.messages.iter().map(issue_ticket).collect());
+            let sealed = ticket.seal(context.token_key());
+            tickets.files.push(FileAccess::new(*message, sealed, file_state));
+        }
         context.respond::<Self>(&tickets);
         Ok(())
     }

@@ -6,7 +6,7 @@ use crate::chat::features::timeline::files;
 use crate::chat::state::Refusal;
 use crate::node::files::FileLedger;
 use crate::types::event::Identity;
-use crate::types::file::FileState;
+use crate::types::file::{Absence, FileState};
 
 impl RequestContext<'_> {
     /// The record of the files of all retained messages, and of how much space each account uses.
@@ -19,6 +19,11 @@ impl RequestContext<'_> {
     pub(crate) fn file_state(&self, message: &Identity) -> FileState {
         let found = self.node.file_state(self.now.time, message);
         found.map_or(FileState::Incomplete, |(state, _holder_count)| state)
+    }
+
+    /// Why a message's file can't be downloaded although it was once whole, if that is so.
+    pub(crate) fn file_absence(&self, message: &Identity) -> Option<Absence> {
+        self.node.file_absence(self.now.time, message)
     }
 
     /// Checks that the requester may upload a file of this many bytes to this server.

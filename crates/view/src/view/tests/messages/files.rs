@@ -4,7 +4,7 @@ use chatty_protocol::features::timeline::annotations::{DeleteMessage, EditMessag
 use chatty_protocol::features::timeline::files::{
     FileAccess, FileTickets, GetFileTickets, SendFile,
 };
-use chatty_protocol::types::file::{Attachment, FileState, PieceHashes};
+use chatty_protocol::types::file::{Absence, Attachment, FileState, PieceHashes};
 use chatty_protocol::types::message::Extras;
 use chatty_protocol::types::strings::hex;
 
@@ -146,6 +146,24 @@ fn tickets_are_fetched_in_batches_and_renewed_after_a_failover() {
         (Some("second".into()), FileStatus::Replicated)
     );
     assert!(front_end.view.files.tickets.deadline().is_some(), "it is renewed before it expires");
+}
+
+#[test]
+fn absent_file_is_not_shown_as_an_unfinished_upload() {
+    for (absence, status) in
+        [(Absence::Unreachable, FileStatus::Unreachable), (Absence::Lost, FileStatus::Lost)]
+    {
+        let mut front_end = in_deck(&[with_file(1, COOK, "")]);
+        let GetFileTickets { room, messages, .. } = front_end.requested().pop().unwrap();
+        let access = FileAccess::new(messages[0], "t".into(), FileState::Incomplete);
+        let mut tickets = FileTickets::new(room, vec![access]);
+        tickets.absent.push((messages[0], absence));
+        front_end.item(tickets.to_item());
+        assert_eq!(front_end.file().state, status);
+
+        front_end.waits(2, FileState::Stored);
+        assert_eq!(front_end.file().state, FileStatus::Stored, "it has come back");
+    }
 }
 
 #[test]

@@ -35,6 +35,8 @@ pub fn state_note(file: &FileSummary, theme: &Theme) -> Option<StyledSpan<'stati
             Some(reason) => (format!("upload failed: {reason}; {RESUME_HINT}"), theme.alert),
             None => ("upload not finished".to_owned(), theme.dim),
         },
+        FileStatus::Unreachable => ("not available right now".to_owned(), theme.dim),
+        FileStatus::Lost => ("lost".to_owned(), theme.alert),
         _ => return None,
     };
     Some(StyledSpan::new(text, style))

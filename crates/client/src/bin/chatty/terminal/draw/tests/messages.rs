@@ -235,6 +235,8 @@ fn file_is_shown_with_its_caption_and_state() {
         (FileStatus::Uploading, None, "  uploading"),
         (FileStatus::Uploading, Some(running), "  uploading 40%"),
         (FileStatus::Incomplete, None, "  upload not finished"),
+        (FileStatus::Unreachable, None, "  not available right now"),
+        (FileStatus::Lost, None, "  lost"),
         (
             FileStatus::Incomplete,
             Some(failed),
