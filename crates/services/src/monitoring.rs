@@ -349,6 +349,8 @@ fn memory_budget(config: &Config) -> Option<u64> {
     let configured = read_memory_from(&config.file).unwrap_or(u64::MAX);
     let budget = configured.min(crate::system::memory::budget());
     (budget < u64::MAX).then_some(budget)
+}
+
 /// Logs the lost files that the previous check did not know of.
 fn log_lost_files(previous: &[String], current: &[String]) {
     for file in current.iter().filter(|file| !previous.contains(file)) {

@@ -159,7 +159,7 @@ impl Broadcast {
             let disk_id = self.name_holders.get(&peer.name)?.server;
             self.disks.get(&disk_id)
         });
-        peer_disks.any(|disk| disk.iter().any(|(log, upto)| self.is_behind_in(*log, *upto)))
+        peer_disks.any(|disk| disk.all().iter().any(|(log, upto)| self.is_behind_in(*log, *upto)))
     }
 
     /// Whether this disk has fewer than `upto` events of a log. Imports and forked logs don't

@@ -195,7 +195,7 @@ codes! {
     /// **Warning.** A server that is away ran an older version when it was last linked.
     /// - What to do: Upgrade it when you can.
     SiteOutdated = "site_outdated",
-    /// **Warning.** The cluster has over 20,000 [logs](../operate/troubleshooting.md#too-many-logs). Each restart of a server can add one.
+    /// **Warning.** The cluster has over 15,000 [logs](../operate/troubleshooting.md#too-many-logs). Each restart of a server can add one.
     /// - What to do: Find the server that restarts so often, and fix the cause.
     ManyLogs = "many_logs",
     /// A new server hasn't finished joining.

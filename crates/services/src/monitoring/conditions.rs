@@ -63,7 +63,7 @@ const DAY_MS: u64 = 86_400_000;
 const RENEWAL_MS: u64 = 30 * DAY_MS;
 /// A cluster with more logs than this gets a warning. It is well below the number at which clients
 /// can't reconnect. The description of [`Code::ManyLogs`] and the manual repeat the figure.
-const MANY_LOGS: usize = 20_000;
+const MANY_LOGS: usize = 15_000;
 
 /// Something that is wrong now.
 #[derive(Debug)]
