@@ -461,15 +461,6 @@ mod tests {
     }
 
     #[test]
-    fn every_kind_of_connection_tolerates_reordering() {
-        for transport in [&ordinary_transport(), &slow_transport(), &transfer_transport(1, true)] {
-            // quinn has no other way to read the settings.
-            let settings = format!("{transport:?}");
-            assert!(settings.contains("packet_threshold: 128, time_threshold: 2.0"), "{settings}");
-        }
-    }
-
-    #[test]
     fn usable_buffer_size_matches_the_request() {
         let socket = Socket::new(Domain::IPV4, Type::DGRAM, None).unwrap();
         socket.set_recv_buffer_size(64 << 10).unwrap();

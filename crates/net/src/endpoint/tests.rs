@@ -2,6 +2,7 @@
 
 mod certificates;
 mod dialling;
+mod reordering;
 mod streams;
 
 use chatty_protocol::id::{ClusterId, ServerId, ServerName};
