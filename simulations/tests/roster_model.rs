@@ -26,7 +26,12 @@ fn competing_proposers_decide_one_roster() {
 
 #[test]
 fn a_change_of_voters_keeps_replicated_messages_on_a_majority() {
-    explore(|name| !name.starts_with("duel"));
+    explore(|name| !name.starts_with("duel") && !name.starts_with("repair"));
+}
+
+#[test]
+fn a_crash_does_not_bring_back_what_a_repaired_disk_has_lost() {
+    explore(|name| name.starts_with("repair"));
 }
 
 #[test]

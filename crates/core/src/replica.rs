@@ -491,7 +491,7 @@ impl Replica {
         DrainStatus {
             sessions: self.chat.sessions.attached(),
             missing,
-            not_replicated: node.broadcast.not_replicated(&required),
+            not_replicated: node.broadcast.missing_on_quorum(&required),
             missing_files: node.undrained_files(),
             files_not_replicated: node.unreplicated_uploads().count() as u64,
             unreachable: node.unreachable(),

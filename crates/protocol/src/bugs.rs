@@ -244,6 +244,10 @@ mod seeded {
         UnhealthyVotes = "unhealthy-votes",
         /// The mark of a disk that has lost data counts towards the majority of marks.
         UnhealthyMarks = "unhealthy-marks",
+        /// A server counts an event as replicated before it is on its own disk.
+        ReplicatedElsewhere = "replicated-elsewhere",
+        /// A server tells a damaged disk what it holds before its own pending writes are synced.
+        RepairedBeforeFsync = "repaired-before-fsync",
         /// During a roster change, a majority of the old voters is enough for *replicated*.
         OldMajorityOnly = "old-majority-only",
         /// During a roster change, a majority of the next voters is enough for *replicated*.

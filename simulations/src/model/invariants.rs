@@ -100,7 +100,7 @@ impl Cluster {
     }
 
     /// Events that a server counts for a disk are on it, and events that it calls replicated are
-    /// counted for a majority of disks.
+    /// on its own disk and counted for a majority of disks.
     fn counts_are_covered(&self) -> bool {
         let all = self.servers.len();
         self.logs().into_iter().all(|log| {
@@ -111,6 +111,7 @@ impl Cluster {
                 let upto = broadcast.replicated_upto(log);
                 counted.clone().zip(&disks).all(|(counted, disk)| counted <= *disk)
                     && counted.filter(|counted| *counted >= upto).count() > all / 2
+                    && upto <= broadcast.durable().upto(log)
             })
         })
     }

@@ -93,6 +93,7 @@ impl Broadcast {
                 schedule_announcement(link, *log, now.time, &self.members, &self.timing);
             }
         }
+        self.send_withheld_vectors(&batch);
 
         #[cfg(any(test, feature = "models"))]
         if self.is_lossy() {
@@ -206,8 +207,17 @@ impl Broadcast {
         voters.filter(|name| self.on_disk_of(name, event.log) >= event.seq).count()
     }
 
-    /// How many events of a log are stored by a quorum.
+    /// How many events of a log are stored by a quorum, and also by this server.
+    ///
+    /// A peer may have lost an event since it announced it. Its repair copies what this disk has
+    /// when the peer reports the loss, so it restores only what was counted while it was here too.
     pub fn replicated_upto(&self, log: Log) -> u64 {
+        let on_quorum = self.on_quorum(log);
+        if bug!(ReplicatedElsewhere) { on_quorum } else { on_quorum.min(self.durable.upto(log)) }
+    }
+
+    /// How many events of a log are counted for the disks of a quorum.
+    fn on_quorum(&self, log: Log) -> u64 {
         self.members.reached_by_quorum(|server_name| self.on_disk_of(server_name, log))
     }
 
@@ -254,9 +264,15 @@ impl Broadcast {
         })
     }
 
-    /// How many of `events` are not known to be on a majority of the voters' disks.
+    /// How many of `events` are not known to be on a majority of the voters' disks and on this one.
     pub fn not_replicated(&self, events: &Vector) -> u64 {
         count_missing(events, |log| self.replicated_upto(log))
+    }
+
+    /// Like [`Self::not_replicated`], but this disk need not have the events. A drain uses it,
+    /// because a server whose disk hangs must be able to stop.
+    pub fn missing_on_quorum(&self, events: &Vector) -> u64 {
+        count_missing(events, |log| self.on_quorum(log))
     }
 
     /// The holder of each server name, as far as this server knows.

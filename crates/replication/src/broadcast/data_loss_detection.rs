@@ -24,6 +24,7 @@ use chatty_protocol::wire::frame::{Digest, HAVES_MAX, Have, Haves, RolledBack};
 
 use super::{Broadcast, Frame};
 use crate::io::{DiskHealth, Output, Peer, Severity};
+use crate::store::Batch;
 
 impl Broadcast {
     /// This server's full vector: for each log, the number of events on disk and their chain value.
@@ -128,7 +129,7 @@ impl Broadcast {
     }
 
     /// Handles a `Hello` that reports a lossy disk: the disk's earlier announcements stop counting
-    /// at once.
+    /// at once, and a write is started that stores this (see [`Self::withholds_vector`]).
     ///
     /// Waiting for the peer's vector would be too late. The peer can become healthy again by
     /// copying only what is on this server's disk now. An event that is still being written here
@@ -137,6 +138,45 @@ impl Broadcast {
         let Some(announced) = self.disks.remove(&peer.server) else { return };
         for log in announced.all().keys() {
             self.set_disk(peer.server, *log, 0);
+        }
+
+        // Disk counts alone cause no write. The name's holder does, and identifies that write.
+        if let Some(holder) = self.name_holders.get(&peer.slot)
+            && !self.writing.next.slots.contains(holder)
+        {
+            self.writing.next.slots.push(holder.clone());
+        }
+    }
+
+    /// Whether a link's peer has a lossy disk, and must not learn yet what this disk holds.
+    ///
+    /// That knowledge lets the peer finish its repair, so it waits for the write that the peer's
+    /// `Hello` caused. Until then, a crash would bring back the peer's old disk counts. Events that
+    /// the peer has lost may also still be on their way to this disk, and missing from its vector.
+    pub(crate) fn withholds_vector(&self, link: LinkId) -> bool {
+        self.links.get(&link).is_some_and(|link| {
+            link.peer.standing == DiskHealth::Lossy
+                && self.writing.has_holder(link.peer.server)
+                && !bug!(RepairedBeforeFsync)
+        })
+    }
+
+    /// Exchanges vectors with the lossy peers that were waiting for this batch to be written.
+    pub(super) fn send_withheld_vectors(&mut self, batch: &Batch) {
+        let was_waiting = |peer: &Peer| {
+            peer.standing == DiskHealth::Lossy
+                && batch.slots.iter().any(|holder| holder.server == peer.server)
+        };
+        let waiting = self.links.iter().filter(|(_, link)| was_waiting(&link.peer));
+        let released: Vec<LinkId> =
+            waiting.map(|(id, _)| *id).filter(|id| !self.withholds_vector(*id)).collect();
+
+        for link in released {
+            self.send_vector(link);
+
+            // The peer's digest was ignored. A deliberately wrong hash makes it send its vector.
+            let wrong_hash = !self.digest().hash;
+            self.send_control(link, Frame::Digest(Digest { hash: wrong_hash }));
         }
     }
 

@@ -253,6 +253,7 @@ impl Broadcast {
     pub(super) fn send_digest(&mut self, link: LinkId) {
         if self.compares_ranges(link) {
             self.send_log_ranges(link);
+        if self.withholds_vector(link) {
             return;
         }
 
@@ -269,6 +270,11 @@ impl Broadcast {
     /// holds the same events, and no vector needs to travel. Otherwise the peer is sent the full
     /// vector.
     pub(super) fn on_digest(&mut self, link: LinkId, hash: u64) {
+        // Any answer would tell the peer what this disk holds.
+        if self.withholds_vector(link) {
+            return;
+        }
+
         let own_hash = self.digest().hash;
         let Some(sender) = self.links.get_mut(&link) else { return };
 

@@ -62,6 +62,12 @@ impl WriteQueue {
         }
     }
 
+    /// Whether a write that records this disk as the holder of its name is queued or in progress.
+    pub(super) fn has_holder(&self, server: ServerId) -> bool {
+        let in_flight = self.in_flight.iter().flat_map(|(_, batch, _)| &batch.slots);
+        in_flight.chain(&self.next.slots).any(|holder| holder.server == server)
+    }
+
     /// Starts the next batch, and returns it with its token for the disk to write. Returns `None`
     /// if the disk is busy or nothing is urgent. The batch carries the current retention `cutoffs`,
     /// which `Batch` calls `floors`.

@@ -392,10 +392,9 @@ pub(crate) fn check_ready(node: &Node) -> Result<(), ImportError> {
     let own_log = node.own_log();
     let broadcast = &node.broadcast;
 
-    // The events up to this number are both on this disk and replicated.
-    let settled_seq = broadcast.durable().upto(own_log).min(broadcast.replicated_upto(own_log));
+    let replicated_seq = broadcast.replicated_upto(own_log);
     let has_too_many_pending =
-        broadcast.next_seq().saturating_sub(settled_seq) > PENDING_EVENTS_MAX;
+        broadcast.next_seq().saturating_sub(replicated_seq) > PENDING_EVENTS_MAX;
     match node.writable() {
         Err(Unwritable::Behind) => Err(ImportError::Busy),
         Ok(()) if has_too_many_pending => Err(ImportError::Busy),

@@ -60,6 +60,22 @@ fn pushed_but_unsynced_events_do_not_count() {
 }
 
 #[test]
+fn event_is_not_replicated_before_it_is_on_this_disk() {
+    let mut world = World::linked(&config(3));
+    world.append_event();
+    world.flush();
+    world.frame(2, have(&[(1, 1)]));
+    world.frame(3, have(&[(1, 1)]));
+    assert_eq!((replicas(&world, 1), world.broadcast.replicated_upto(log(1))), (2, 0));
+
+    let held = world.broadcast.held();
+    assert_eq!(world.broadcast.missing_on_quorum(&held), 0, "a drain need not wait");
+
+    world.persist();
+    assert_eq!(world.broadcast.replicated_upto(log(1)), 1);
+}
+
+#[test]
 fn held_events_are_known_before_they_are_durable() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 1, 2, 0));

@@ -93,6 +93,28 @@ fn disk_reporting_loss_stops_counting_before_its_vector_arrives() {
 }
 
 #[test]
+fn disk_reporting_loss_is_sent_no_vector_until_pending_writes_are_synced() {
+    let mut world = World::linked(&config(3));
+    world.broadcast.link_down(world.now, link(2));
+    world.append_event();
+    world.flush();
+    let reveals_disk =
+        |line: &String| line.starts_with("to s2: vector") || line.starts_with("to s2: digest");
+
+    world.broadcast.link_up(with(DiskHealth::Lossy), link(2));
+    world.frame(2, digest(&[]));
+    assert!(!world.flush().iter().any(reveals_disk));
+
+    // This write began before the peer reported its loss.
+    assert!(world.persist());
+    assert!(!world.flush().iter().any(reveals_disk));
+
+    assert!(world.persist());
+    let sent: Vec<String> = world.flush().into_iter().filter(reveals_disk).collect();
+    assert_eq!(sent, ["to s2: vector s1 1", "to s2: digest"]);
+}
+
+#[test]
 fn disk_reporting_rollback_does_not_count() {
     let mut world = World::linked(&config(3));
     world.broadcast.link_down(world.now, link(2));

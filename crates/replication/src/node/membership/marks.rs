@@ -164,7 +164,8 @@ impl Membership {
             // A mark covers only the files that were announced before it, so it waits until the
             // peer has been sent the whole list of this server's files.
             let lacks_file_list = broadcast.files.is_listing(*link) && !bug!(MarkBeforeFileList);
-            if lacks_file_list || self.marks.sent.contains(link) {
+            let must_wait = lacks_file_list || broadcast.withholds_vector(*link);
+            if must_wait || self.marks.sent.contains(link) {
                 continue;
             }
             self.marks.sent.insert(*link);

@@ -601,10 +601,9 @@ impl Chat {
 
     /// Sends the final acknowledgement for everything in a log that is on a majority of disks.
     fn answer_replicated(&mut self, node: &mut Node, log: Log) {
-        // Stop at what is on this server's disk, and so was delivered here. An acknowledgement
-        // tells the client that it has everything earlier in the log, so it must not overtake
-        // entries that wait for a slow disk.
-        let mut upto = node.broadcast.replicated_upto(log).min(node.broadcast.durable().upto(log));
+        // An acknowledgement tells the client that it has everything earlier in the log. That
+        // holds because replicated events are on this server's disk, and so were delivered here.
+        let mut upto = node.broadcast.replicated_upto(log);
 
         // A message counts as replicated only together with the changes of access that it lists,
         // because no server shows it without them.
