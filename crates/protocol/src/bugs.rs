@@ -612,14 +612,8 @@ mod seeded {
         OthersRestrictionStays = "others-restriction-stays",
         /// A resent restriction gets a new timestamp, so it beats later decisions.
         RestrictionRestamped = "restriction-restamped",
-        /// A token names every log that another server lacks, however many there are.
-        TokenNamesAllLogs = "token-names-all-logs",
-        /// A server that lacks thousands of logs requests them all at once.
-        AllLogsRequestedAtOnce = "all-logs-requested-at-once",
         /// A peer's vector lacks the ranges of logs that are the same on both disks.
         SameRangesLeftOut = "same-ranges-left-out",
-        /// A device's cursor takes the old logs of a server that is away for complete.
-        CursorCoversAbsentServer = "cursor-covers-absent-server",
         /// A client leaves a cut-off server that has an access change which can't be resent.
         MovesDespiteAccessChange = "moves-despite-access-change",
         /// A client resends messages that rely on an access change which its new server lacks.

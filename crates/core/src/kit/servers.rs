@@ -10,6 +10,7 @@ use crate::config::{Config, ServerIdentity};
 use crate::io::{Input, Output, Peer};
 use crate::node::membership::Greeting;
 use crate::replica::Replica;
+use crate::store::{Batch, NameHolder};
 use crate::types::disk_health::DiskHealth;
 use crate::types::id::{LinkId, Log, Origin, SessionId};
 use crate::types::time::{Now, Time};
@@ -104,6 +105,34 @@ impl Servers {
             ),
             wall_ms: self.now.wall_ms.saturating_add_signed(drift_ms + step_ms),
         }
+    }
+
+    /// Creates `count` unlinked servers. The first `with_logs` of them have `logs` old logs on their
+    /// disks.
+    pub fn aged(count: u8, logs: usize, with_logs: u8) -> Self {
+        let configs = (1..=count).map(|n| super::config(n, count)).collect();
+        let mut servers = Self::new(configs, &Disk::default());
+
+        let holders = Self::holders(with_logs);
+        let old_logs = super::OldLogs::new(&holders, logs, super::WALL_MS);
+        for (n, (holder, _)) in holders.iter().enumerate() {
+            let slots = holders.iter().map(|(holder, _)| holder.clone()).collect();
+            servers.disks[n].commit(&Batch { slots, ..Batch::default() });
+            for batch in old_logs.batches_for(&holder.slot) {
+                servers.disks[n].commit(&batch);
+            }
+            servers.restart(n);
+        }
+        servers
+    }
+
+    /// The disks of the first `count` servers, each with its server's address.
+    pub fn holders(count: u8) -> Vec<(NameHolder, String)> {
+        let holder = |n| {
+            let Peer { slot, server, generation, minor, .. } = super::peer(n);
+            (NameHolder { slot, server, generation, minor: Some(minor) }, format!("s{n}:1"))
+        };
+        (1..=count).map(holder).collect()
     }
 
     /// Links two servers.

@@ -10,6 +10,7 @@ use crate::types::time::Hlc;
 use crate::wire::frame::{Have, Haves, Leaving, Ping};
 use crate::wire::session::{Attach, CLIENT_MINOR, Code, Direct, Item, Request};
 
+mod ageing;
 mod availability;
 mod catch_up;
 mod disk;

@@ -302,8 +302,7 @@ impl Broadcast {
             if self.members.is_remote(name) {
                 logs.extend(lacking.take(TOKEN_SITE_LOGS_MAX));
             } else {
-                let logs_max = if bug!(TokenNamesAllLogs) { usize::MAX } else { TOKEN_LOGS_MAX };
-                logs.extend(lacking.take(logs_max));
+                logs.extend(lacking.take(TOKEN_LOGS_MAX));
                 logs.extend(
                     running
                         .iter()

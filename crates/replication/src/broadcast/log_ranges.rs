@@ -22,6 +22,7 @@ use chatty_protocol::wire::frame::{Digest, EphemeralBatch, Have, RawEphemeral};
 use serde::{Deserialize, Serialize};
 
 use super::{Broadcast, Frame};
+use crate::io::DiskHealth;
 
 /// The number of the ephemeral event that has a list of [`LogRange`]s.
 const RANGES_EVENT: u16 = 40;
@@ -80,7 +81,10 @@ impl Broadcast {
     /// Whether to compare this disk with a peer's by ranges.
     pub(super) fn compares_ranges(&self, link: LinkId) -> bool {
         let is_supported = self.links.get(&link).is_some_and(|link| link.peer.minor >= RANGES_FROM);
-        is_supported && self.durable.len() > FEW_LOGS_MAX
+
+        // A damaged disk sends a digest, because peers may have to delay their answer to it.
+        let is_damaged = self.disk_health == DiskHealth::Lossy;
+        is_supported && !is_damaged && self.durable.len() > FEW_LOGS_MAX
     }
 
     /// Sends the hashes of all ranges, unless the peer has yet to answer the previous ones.

@@ -212,7 +212,7 @@ impl Broadcast {
         // A log that a peer is writing is always requested, because users are waiting for it.
         let can_wait = !self.waiting.contains(&have.log)
             && !self.links.values().any(|link| link.is_own(have.log));
-        if self.waiting.len() >= REPAIRS_MAX && can_wait && !bug!(AllLogsRequestedAtOnce) {
+        if self.waiting.len() >= REPAIRS_MAX && can_wait {
             self.backlog.insert(have.log);
             return;
         }
@@ -251,9 +251,11 @@ impl Broadcast {
     /// Sends a hash of everything on disk, and remembers the vector behind it in case the peer
     /// sends the same hash.
     pub(super) fn send_digest(&mut self, link: LinkId) {
+        if self.withholds_vector(link) {
+            return;
+        }
         if self.compares_ranges(link) {
             self.send_log_ranges(link);
-        if self.withholds_vector(link) {
             return;
         }
 

@@ -21,7 +21,7 @@ use chatty_protocol::types::id::{LinkId, Log};
 use chatty_protocol::types::time::Time;
 use chatty_protocol::types::vector::Vector;
 
-use super::{Broadcast, Frame, Link};
+use super::{Broadcast, DiskCounts, Frame, Link};
 use crate::config::LinkKind;
 
 /// A server regularly sends a digest of what it holds to a random link. If that link leads to
@@ -147,9 +147,7 @@ impl Broadcast {
             .peekable();
 
         let has_peers = peer_disks.peek().is_some();
-        has_peers
-            && peer_disks
-                .all(|disk| disk.all().iter().any(|(log, upto)| self.is_behind_in(*log, *upto)))
+        has_peers && peer_disks.all(|disk| self.is_behind(disk))
     }
 
     /// Whether any other server, linked or not, has announced events that this disk lacks.
@@ -159,13 +157,12 @@ impl Broadcast {
             let disk_id = self.name_holders.get(&peer.name)?.server;
             self.disks.get(&disk_id)
         });
-        peer_disks.any(|disk| disk.all().iter().any(|(log, upto)| self.is_behind_in(*log, *upto)))
+        peer_disks.any(|disk| self.is_behind(disk))
     }
 
-    /// Whether this disk has fewer than `upto` events of a log. Imports and forked logs don't
-    /// count.
-    fn is_behind_in(&self, log: Log, upto: u64) -> bool {
-        self.durable.upto(log) < upto && !log.origin.is_import() && !self.is_forked(log)
+    /// Whether this disk lacks events of another. Imports and forked logs don't count.
+    fn is_behind(&self, disk: &DiskCounts) -> bool {
+        disk.ahead().iter().any(|log| !log.origin.is_import() && !self.is_forked(*log))
     }
 
     /// What the linked servers that this server relies on claim beyond this disk, except in forked

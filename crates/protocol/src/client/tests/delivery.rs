@@ -183,3 +183,28 @@ fn second_old_entry_does_not_advance_cursor() {
     };
     assert_eq!((covered(1399), covered(1400)), (9, 5));
 }
+
+#[test]
+fn first_token_confirms_the_cursor_of_the_attach_unless_the_server_lacks_it() {
+    let confirmed_after = |stale| {
+        let (mut client, conn) = forgetful(1);
+        client.handle(at(3), Input::Item(conn, shown(&timeline_entry(2, 2, 3, "fresh"))));
+        let conn = fail_over(&mut client, conn, Welcome { stale, ..welcome("s2") });
+        client.handle(at(120), Input::Item(conn, token(&[])));
+        client.base.upto(Log::of(Origin::new(2)))
+    };
+    assert_eq!(confirmed_after(vec![]), 2);
+    assert_eq!(confirmed_after(vec![(Origin::new(2), 1)]), 1);
+}
+
+#[test]
+fn attach_fits_in_its_frame_however_many_logs_there_are() {
+    let (mut client, _) = attached();
+    let log = |run| Log::of(Origin::at(CLOCK_MS + run, u128::MAX));
+    client.cursor = (0..40_000).map(|run| (log(run), 10_000)).collect();
+
+    let attach = client.attach();
+    assert_eq!(attach.cursor.upto(log(39_999)), 10_000);
+    let bytes_for_rooms_and_token = 40 * 1024;
+    assert!(crate::types::to_bytes(&attach).len() + bytes_for_rooms_and_token < 512 * 1024);
+}

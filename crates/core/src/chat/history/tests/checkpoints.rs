@@ -107,7 +107,8 @@ fn damaged_or_foreign_checkpoint_is_ignored() {
 
 #[test]
 fn deleted_accounts_and_rooms_are_neither_saved_nor_written() {
-    let deletions: [fn(AccountId) -> (RegisterKey, Vec<u8>); 2] = [
+    type Deletion = fn(AccountId) -> (RegisterKey, Vec<u8>);
+    let deletions: [Deletion; 2] = [
         |account| (registers::account_deletion(account).raw(), Vec::new()),
         |_| (registers::room_deletion(RoomId::public("lobby")).raw(), to_bytes(&0_u64)),
     ];

@@ -162,7 +162,6 @@ pub(crate) fn save_cursor(
     if let Some(previous) = &previous
         && !node.is_fully_synced()
         && previous.events.len() < LISTED_WHILE_AWAY_MAX
-        && !bug!(CursorCoversAbsentServer)
     {
         floor = previous.floor;
         may_grow.extend(previous.events.iter().map(|(log, _)| log));

@@ -71,7 +71,10 @@ fn describe(item: &Arc<Item>) -> Option<String> {
 impl Cluster {
     pub(super) fn new() -> Self {
         let configs = (1..=3).map(|n| kit::config(n, 3)).collect();
-        let mut servers = Servers::new(configs, &Disk::default());
+        Self::of(Servers::new(configs, &Disk::default()))
+    }
+
+    pub(super) fn of(mut servers: Servers) -> Self {
         servers.link_all();
         let source = ClientSource { guests: GuestPolicy::Allowed, from: None };
         let mut cluster = Self { servers, source, last_id: 0, received: Vec::new() };

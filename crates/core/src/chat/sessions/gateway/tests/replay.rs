@@ -10,10 +10,12 @@ use crate::chat::features::timeline::signals::{SendSignal, Signal, SignalReceive
 use crate::chat::features::{Kick, Mark};
 use crate::chat::registers::{DEVICE_CURSOR, READ_TIME};
 use crate::chat::tests::world::guest;
+use crate::kit::Servers;
 use crate::kit::WALL_MS;
 use crate::store::register::RegisterKey;
 use crate::types::id::RoomId;
 use crate::types::time::Key;
+use crate::types::vector::Vector;
 use crate::wire::session::{Attach, CLIENT_MINOR, Direct, Item, Request, Target, Welcome};
 
 /// The visitor bob, who founded `tea`, and the ordinary session of ann, who joined it.
@@ -141,4 +143,71 @@ fn signal_reaches_only_the_gateway_sessions_of_its_conversation() {
     cluster.submit(bob, &signal);
     let counts = [bob, irc, native, outsider].map(|it| cluster.updates::<SignalReceived>(it).len());
     assert_eq!(counts, [1, 1, 0, 0]);
+}
+
+#[test]
+fn cursor_is_saved_and_stays_short_with_thousands_of_logs() {
+    let mut cluster = Cluster::of(Servers::aged(3, 2000, 3));
+    let (bob, _) = cluster.guest(0, "bob");
+    let (native, ann) = cluster.guest(0, "ann");
+    cluster.join(bob, "tea");
+    cluster.join(native, "tea");
+
+    let irc = device(&mut cluster, 1, &ann);
+    post_message(&mut cluster, bob, "first");
+    confirm(&mut cluster, irc);
+    post_message(&mut cluster, bob, "second");
+    cluster.submit(irc, &GetCursor);
+    let Cursor(cursor) = cluster.updates(irc).pop().unwrap();
+    assert_eq!(cursor.len(), 1, "only the log that has grown");
+    cluster.submit(irc, &SaveCursor { device: "IRC".into(), cursor });
+
+    post_message(&mut cluster, bob, "missed");
+    assert_eq!(replayed(&mut cluster, 2, &ann), ["missed"]);
+}
+
+#[test]
+fn messages_of_a_server_that_was_away_during_many_restarts_are_replayed() {
+    let mut cluster = Cluster::new();
+    let (bob, _) = cluster.guest(2, "bob");
+    let (native, ann) = cluster.guest(0, "ann");
+    cluster.join(bob, "tea");
+    cluster.join(native, "tea");
+    let irc = device(&mut cluster, 0, &ann);
+
+    cluster.servers.unlink(2);
+    for run in 0..70 {
+        cluster.servers.restart(1);
+        cluster.servers.link(0, 1);
+        cluster.pass_ms(1100);
+        cluster.guest(1, &format!("guest{run}"));
+    }
+    confirm(&mut cluster, irc);
+    cluster.disconnect(irc);
+
+    post_message(&mut cluster, bob, "from afar");
+    cluster.servers.link(0, 2);
+    cluster.pass_ms(500);
+    assert_eq!(replayed(&mut cluster, 0, &ann), ["from afar"]);
+}
+
+#[test]
+fn returning_client_gets_a_token_with_only_the_logs_that_it_lacks() {
+    let mut cluster = Cluster::of(Servers::aged(3, 2000, 3));
+    let (_, ann) = cluster.guest(0, "ann");
+    let cursor = Vector::clone(cluster.servers.replicas[0].as_ref().unwrap().durable());
+    cluster.guest(2, "bob");
+
+    let mut logs_in_first_token = |minor| {
+        let client = cluster.connect(1);
+        let token = ann.token.clone();
+        let attach = Attach { minor, nick: None, token, cursor: cursor.clone(), ..guest("") };
+        cluster.request(client, |_, _| Request::Attach(attach));
+        cluster.take(client).iter().find_map(|item| match &**item {
+            Item::Token(token) => Some(token.vector.len()),
+            _ => None,
+        })
+    };
+    assert_eq!(logs_in_first_token(CLIENT_MINOR), Some(1));
+    assert_eq!(logs_in_first_token(7), Some(2002));
 }
