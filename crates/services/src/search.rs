@@ -83,7 +83,7 @@ impl SearchIndex {
 
     /// The number of durable events that the index lacks, or `None` if the index is turned off.
     pub(crate) fn lag(&self) -> Option<u64> {
-        let indexed = self.snapshot.borrow().as_ref().map(|snapshot| snapshot.cursor.vector());
+        let indexed = self.snapshot.borrow().as_ref().map(|snapshot| snapshot.events.clone());
         let durable = self.store.durable();
         self.is_enabled.then(|| durable.borrow().ahead_of(&indexed.unwrap_or_default()))
     }

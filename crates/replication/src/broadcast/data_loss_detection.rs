@@ -135,8 +135,8 @@ impl Broadcast {
     /// copying only what is on this server's disk now. An event that is still being written here
     /// may be among those that the peer has lost, and must not be counted as being on both disks.
     pub(super) fn on_peer_reports_damage(&mut self, peer: &Peer) {
-        let Some(announced) = self.disks.remove(&peer.server) else { return };
-        for log in announced.all().keys() {
+        let announced = self.disks.remove(&peer.server);
+        for log in announced.iter().flat_map(|counts| counts.all().keys()) {
             self.set_disk(peer.server, *log, 0);
         }
 

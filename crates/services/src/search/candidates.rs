@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 use chatty_core::id::Origin;
 use chatty_core::store::search::{CurrentMessages, SearchQuery};
 use chatty_core::time::{Hlc, Key};
+use chatty_core::vector::Vector;
 use chatty_runtime::store::FjallReader;
 use tantivy::columnar::{BytesColumn, Column};
 use tantivy::query::{BooleanQuery, EnableScoring, PhraseQuery, Query, TermSetQuery};
@@ -42,6 +43,8 @@ pub(super) struct Snapshot {
     fields: Fields,
     /// How far each log was indexed at that commit.
     pub(super) cursor: Cursor,
+    /// The events before `cursor`.
+    pub(super) events: Vector,
 }
 
 /// The newest candidates found so far. The set holds one more than [`CANDIDATES_MAX`], so that the
@@ -77,7 +80,7 @@ impl Snapshot {
             index.reader_builder().reload_policy(ReloadPolicy::Manual).try_into()?;
         let searcher = reader.searcher();
         let (_, fields) = schema();
-        Ok(Self { searcher, fields, cursor })
+        Ok(Self { searcher, fields, events: cursor.vector(), cursor })
     }
 
     /// The candidates for a search, or `None` if the index is too far behind.
@@ -99,7 +102,7 @@ impl Snapshot {
         query: &SearchQuery,
     ) -> Result<Option<Candidates>, IndexError> {
         // `query.within` is the vector of the events that are on this server's disk.
-        let unindexed_count = query.within.ahead_of(&self.cursor.vector());
+        let unindexed_count = query.within.ahead_of(&self.events);
         if unindexed_count > UNINDEXED_MAX {
             return Ok(None);
         }

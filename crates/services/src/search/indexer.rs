@@ -44,6 +44,9 @@ const BATCH_EVENTS: u64 = UNINDEXED_MAX / 8;
 /// A smaller batch is complete once its first event has waited this long. Batches matter because
 /// each commit costs about twenty fsyncs.
 const BATCH_DELAY: Duration = Duration::from_secs(10);
+/// Each commit records how far every log is indexed. To keep that cost in proportion, a batch waits
+/// one more [`BATCH_DELAY`] for every this many logs. Searches find the waiting messages anyway.
+const LOGS_PER_BATCH_DELAY: usize = 1024;
 /// How often to count the waiting events, and to measure the load.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Roughly the maximum size of the events in one commit. This bounds the writer's queue.
@@ -235,9 +238,14 @@ impl Indexer {
             return std::future::pending().await;
         }
 
-        let since = Instant::now();
-        while self.durable.borrow().ahead_of(&indexed) < BATCH_EVENTS
-            && since.elapsed() < BATCH_DELAY
+        // Comparing with an earlier copy of the same vector is cheap, however many logs it has.
+        let at_start = self.durable.borrow().clone();
+        let waiting_at_start = at_start.ahead_of(&indexed);
+        let delays = 1 + at_start.len() / LOGS_PER_BATCH_DELAY;
+        let until = Instant::now() + BATCH_DELAY * u32::try_from(delays).unwrap_or(u32::MAX);
+
+        while waiting_at_start + self.durable.borrow().ahead_of(&at_start) < BATCH_EVENTS
+            && Instant::now() < until
         {
             sleep(POLL_INTERVAL).await;
             self.load.update(&self.durable.borrow());
@@ -365,7 +373,7 @@ impl Indexer {
     /// Makes `index`, whose last commit reaches `cursor`, the open index. Also publishes that
     /// commit for searches, unless their snapshot has events that it lacks, as during a rebuild.
     fn adopt_commit(&mut self, index: &Index, cursor: &Cursor) -> Result<(), IndexError> {
-        let published = self.snapshot.borrow().as_ref().map(|snapshot| snapshot.cursor.vector());
+        let published = self.snapshot.borrow().as_ref().map(|snapshot| snapshot.events.clone());
         let has_caught_up =
             published.is_none_or(|published| cursor.vector().covers_all(&published));
         if has_caught_up {
@@ -408,19 +416,19 @@ fn merge_segments(writer: &mut IndexWriter) -> Result<(), IndexError> {
     Ok(())
 }
 
-/// Measures how fast events arrive, by sampling their total number.
+/// Measures how fast events arrive, by sampling what is durable.
 struct Load {
     /// When the last sample was taken.
     sampled_at: Instant,
-    /// The number of durable events in that sample.
-    event_count: u64,
+    /// The durable events at that time.
+    sample: Vector,
     /// When the rate was last above [`BUSY_RATE`], if ever.
     last_busy_at: Option<Instant>,
 }
 
 impl Load {
     fn new(durable: &Vector) -> Self {
-        Self { sampled_at: Instant::now(), event_count: total_events(durable), last_busy_at: None }
+        Self { sampled_at: Instant::now(), sample: durable.clone(), last_busy_at: None }
     }
 
     fn is_busy(&self) -> bool {
@@ -435,19 +443,13 @@ impl Load {
         }
 
         let now = Instant::now();
-        let event_count = total_events(durable);
-        let new_events = event_count.saturating_sub(self.event_count);
+        let new_events = durable.ahead_of(&self.sample);
         let events_per_second = new_events as f64 / elapsed.as_secs_f64();
         if events_per_second > BUSY_RATE {
             self.last_busy_at = Some(now);
         }
 
         self.sampled_at = now;
-        self.event_count = event_count;
+        self.sample.clone_from(durable);
     }
-}
-
-/// The number of events that a vector covers, over all logs.
-fn total_events(vector: &Vector) -> u64 {
-    vector.iter().fold(0, |total, (_, upto)| total.saturating_add(upto))
 }

@@ -25,6 +25,7 @@ fn bytes_to_link(peer_version: u16) -> usize {
     servers.restart(0);
 
     servers.link_all();
+    servers.settle();
     servers.advance(Duration::from_millis(200));
     servers.advance(Duration::from_millis(200));
     for n in 0..2 {

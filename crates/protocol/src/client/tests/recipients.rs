@@ -28,9 +28,10 @@ fn send_direct(client: &mut Client, ticket: u64, nick: &str) {
     client.handle(at(1), Input::Command(send));
 }
 
-/// The ID of the only request that was sent, which must look up this nickname.
+/// The ID of the only request besides an attach, which must look up this nickname.
 fn lookup_of(client: &mut Client, nick: &str) -> RequestId {
-    let requested = requests(client);
+    let mut requested = requests(client);
+    requested.retain(|request| !matches!(request, Request::Attach(_)));
     let [Request::Who(who)] = &requested[..] else { panic!("{requested:?}") };
     let who = read::<Who>(who);
     assert_eq!(who.room, format!("@{nick}"));

@@ -297,6 +297,7 @@ fn show_frame(frame: &Frame) -> (String, Class) {
             format!("rolled back: {} {} not {}", of(lost.log), lost.held, lost.announced),
             Class::Control,
         ),
+        Frame::Words(_) => ("log ranges".into(), Class::Control),
         Frame::Presence(_) => ("presence".into(), Class::Presence),
         other => unreachable!("{other:?}"),
     }

@@ -88,6 +88,8 @@ fn healed_link_shows_only_what_changed() {
 fn first_connection_keeps_its_name_when_both_survive_a_partition() {
     let (mut cluster, [_, bob]) = Cluster::in_tea(["ann", "bob"]);
     let first = cluster.state(0).account("bob");
+    // Once all servers know that the others have the room, the partition causes no writes.
+    cluster.pass_ms(200);
     cluster.servers.unlink(1);
     cluster.pass_ms(100);
     cluster.visitor(2, "bob");
