@@ -280,7 +280,7 @@ pub fn run_all_fault_free(seed: u64) -> Result<(), Failure> {
     let swarm = Swarm { delay_micros, feeds, mesh, ..Swarm::calm(3, 2) };
 
     // A timing-dependent scenario runs more than once.
-    let often = std::iter::repeat_n(Scene::NameForTwo, 4);
+    let often = std::iter::repeat_n(Scene::NameForTwo, 4).chain([Scene::PageBeforeBan]);
     let all = Scene::IN_PEACE.iter().copied().chain(often);
     let scenarios =
         all.map(|scenario| ScenarioRun { scenario, seed: rng.below(1 << 32) }).collect();
