@@ -43,7 +43,7 @@ const STORED_PER_LOGIN: Numbers = &[
     ("state/logins.rs EXTENDED", 3),
 ];
 
-/// The ephemeral events between servers. The broadcast layer uses the numbers 40 and 41.
+/// The ephemeral events between servers. The broadcast layer uses the numbers 40 to 43.
 const EPHEMERAL_EVENTS: Numbers = &[
     ("history/read_markers.rs READ_EVENT", 1),
     ("presence/away.rs AWAY_EVENT", 2),

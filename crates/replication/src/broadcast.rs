@@ -392,6 +392,8 @@ impl Broadcast {
             accused: false,
             pending_digest: None,
             pending_ranges: None,
+            ask_again_at: None,
+            knows_vector: false,
             vector: BTreeMap::new(),
             #[cfg(any(test, feature = "models"))]
             proof: Confirmation::default(),
@@ -448,7 +450,7 @@ impl Broadcast {
                 self.on_digest(link, digest.hash);
                 Ok(())
             }
-            Frame::Words(batch) => self.on_ephemeral(link, &batch),
+            Frame::Words(batch) => self.on_ephemeral(now, link, &batch),
             Frame::Want(want) => self.on_want(link, want),
             Frame::Prune(Logs { logs }) => {
                 self.on_prune(link, &logs);
@@ -517,6 +519,7 @@ impl Broadcast {
         }
 
         self.request_backlog(now);
+        self.ask_again(now);
 
         // Continue the responses to all peers' `Want` requests.
         self.pump_all();
@@ -580,8 +583,11 @@ impl Broadcast {
     /// call [`Self::handle_timeout`], and end the tick.
     pub fn next_deadline(&self) -> Option<Time> {
         let repairs = self.waiting.iter().filter_map(|log| self.repair_deadline(*log));
-        let announcements =
-            self.links.values().flat_map(|link| [link.announce_at, link.ack_at]).flatten();
+        let announcements = self
+            .links
+            .values()
+            .flat_map(|link| [link.announce_at, link.ack_at, link.ask_again_at])
+            .flatten();
         let sends_digests = !self.is_lossy() && !self.links.is_empty();
         let digest = sends_digests.then_some(self.digest_at);
 

@@ -24,7 +24,7 @@ use chatty_protocol::types::id::{
 };
 use chatty_protocol::types::time::{Key, Time};
 use chatty_protocol::types::vector::Vector;
-use chatty_protocol::wire::frame::{HAVES_MAX, Have, Haves};
+use chatty_protocol::wire::frame::{Have, Haves};
 
 use super::sites::ANNOUNCE_AFTER;
 use super::{Broadcast, DiskCounts, Frame, Link, Now, Output, Peer};
@@ -36,6 +36,9 @@ use crate::store::{Batch, Compaction, Entry, NameHolder, RetentionCutoffs, Sweep
 const TOKEN_LOGS_MAX: usize = 64;
 /// The most logs that it returns for each server at another site.
 const TOKEN_SITE_LOGS_MAX: usize = 8;
+
+/// The most announcements in one frame, which takes 3 s at 22 kbit/s.
+const HAVES_PER_FRAME: usize = 256;
 
 /// A message ID is a UUIDv7, which has its Unix milliseconds above this many bits.
 const MID_TIME_SHIFT: u32 = 80;
@@ -118,11 +121,16 @@ impl Broadcast {
         }
 
         for (id, logs) in announcements {
-            let haves: Vec<Have> = logs.into_iter().filter_map(|log| self.have_of(log)).collect();
-            for chunk in haves.chunks(HAVES_MAX) {
-                self.counts.have_frames += 1;
-                self.send_control(id, Frame::Have(Haves { haves: chunk.to_vec() }));
-            }
+            self.send_haves(id, logs);
+        }
+    }
+
+    /// Announces how much of these logs is durable.
+    pub(super) fn send_haves(&mut self, link: LinkId, logs: impl IntoIterator<Item = Log>) {
+        let haves: Vec<Have> = logs.into_iter().filter_map(|log| self.have_of(log)).collect();
+        for chunk in haves.chunks(HAVES_PER_FRAME) {
+            self.counts.have_frames += 1;
+            self.send_control(link, Frame::Have(Haves { haves: chunk.to_vec() }));
         }
     }
 

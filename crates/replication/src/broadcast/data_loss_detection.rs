@@ -39,7 +39,7 @@ impl Broadcast {
     }
 
     /// Sends the full vector.
-    pub(crate) fn send_vector(&mut self, link: LinkId) {
+    pub(super) fn send_vector(&mut self, link: LinkId) {
         let haves: Vec<Have> = self.on_disk().collect();
         self.send_as_vector(link, &haves);
     }
@@ -47,6 +47,11 @@ impl Broadcast {
     /// Sends as many `Vector` frames as `haves` need. A frame with fewer than [`HAVES_MAX`] entries
     /// marks the end.
     pub(super) fn send_as_vector(&mut self, link: LinkId, haves: &[Have]) {
+        if let Some(link) = self.links.get_mut(&link) {
+            link.knows_vector = true;
+        }
+
+        let haves = self.send_vector_parts(link, haves);
         let full_frames = haves.len() / HAVES_MAX;
         let (in_full_frames, rest) = haves.split_at(full_frames * HAVES_MAX);
 
@@ -58,12 +63,11 @@ impl Broadcast {
     }
 
     /// Collects one frame of a peer's full vector, and handles the vector once it is complete.
-    pub(super) fn gather_vector(&mut self, link: LinkId, haves: &[Have]) {
+    pub(super) fn gather_vector(&mut self, link: LinkId, haves: &[Have], is_last: bool) {
         let Some(sender) = self.links.get_mut(&link) else { return };
         sender.vector.extend(haves.iter().map(|have| (have.log, have.upto)));
 
-        let is_last_frame = haves.len() < HAVES_MAX;
-        if is_last_frame {
+        if is_last {
             let vector = std::mem::take(&mut sender.vector);
             self.on_full_vector(link, &vector);
         }
@@ -153,7 +157,7 @@ impl Broadcast {
     /// That knowledge lets the peer finish its repair, so it waits for the write that the peer's
     /// `Hello` caused. Until then, a crash would bring back the peer's old disk counts. Events that
     /// the peer has lost may also still be on their way to this disk, and missing from its vector.
-    pub(crate) fn withholds_vector(&self, link: LinkId) -> bool {
+    pub(super) fn withholds_vector(&self, link: LinkId) -> bool {
         self.links.get(&link).is_some_and(|link| {
             link.peer.standing == DiskHealth::Lossy
                 && self.writing.has_holder(link.peer.server)

@@ -82,6 +82,10 @@ pub(super) struct Link {
     pub(super) pending_digest: Option<(u64, Arc<Vector>)>,
     /// This disk's vector when the hashes of its ranges were sent, until the peer has answered.
     pub(super) pending_ranges: Option<Arc<Vector>>,
+    /// When to send those hashes again, because the peer has deferred its answer.
+    pub(super) ask_again_at: Option<Time>,
+    /// Whether the peer has learned this disk's full vector over this link.
+    pub(super) knows_vector: bool,
     /// The part of the peer's full vector that has arrived so far. A long vector takes several
     /// frames.
     pub(super) vector: BTreeMap<Log, u64>,

@@ -8,33 +8,48 @@
 //!    then sends its vector without them.
 //! 3. The server fills in those ranges from what it had hashed, and so has the peer's full vector.
 //!
-//! Both messages are ephemeral events. Unlike others, they travel on the control stream, so that
+//! A site that lacks many logs would get that long list over each of its links, which share one slow
+//! connection. So only the carrier sends it. The spare links answer [`ASK_LATER_EVENT`] until the
+//! site has caught up.
+//!
+//! All these messages are ephemeral events. Unlike others, they travel on the control stream, so that
 //! they stay in order with the vector.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::id::{AccountId, LinkId, Log, RoomId};
 use chatty_protocol::types::to_bytes;
 use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::frame::{Digest, EphemeralBatch, Have, RawEphemeral};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::{Broadcast, Frame};
-use crate::io::DiskHealth;
+use super::repair::Announcement;
+use super::{Broadcast, Frame, Now};
 
 /// The number of the ephemeral event that has a list of [`LogRange`]s.
 const RANGES_EVENT: u16 = 40;
 /// The number of its answer, which says for each range whether the peer has the same hash.
 const SAME_RANGES_EVENT: u16 = 41;
-/// The first minor version that answers.
+/// The number of the answer that the peer should send its ranges again later.
+const ASK_LATER_EVENT: u16 = 42;
+/// The number of the event with a list of [`Have`]s that belong to the `Vector` that follows.
+const VECTOR_PART_EVENT: u16 = 43;
+/// The first minor version that knows these events.
 const RANGES_FROM: u16 = 8;
 
 /// With more logs than this on its disk, a server compares ranges instead of a single digest.
 const FEW_LOGS_MAX: usize = 256;
 /// The number of logs in a range. Each range costs about as many bytes as a log in a vector.
 const LOGS_PER_RANGE: usize = 128;
+
+/// How long to wait before asking again for a vector that a peer has deferred.
+const ASK_AGAIN_AFTER: Duration = Duration::from_secs(5);
+/// Likewise, on the carrier.
+const CARRIER_ASKS_AFTER: Duration = Duration::from_millis(100);
 
 /// A summary of what a disk has of the logs in a range, which begins after the previous range.
 #[derive(Serialize, Deserialize)]
@@ -44,33 +59,39 @@ struct LogRange {
     hash: u64,
 }
 
+/// What an [`ASK_LATER_EVENT`] answers.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+enum Question {
+    Digest,
+    Ranges,
+}
+
 impl Broadcast {
     /// Whether a batch of ephemeral events is for this layer, and not for the chat.
     #[doc(hidden)]
     pub fn handles(batch: &EphemeralBatch) -> bool {
-        matches!(batch.words[..], [RawEphemeral { number: RANGES_EVENT | SAME_RANGES_EVENT, .. }])
+        matches!(batch.words[..], [RawEphemeral { number: RANGES_EVENT..=VECTOR_PART_EVENT, .. }])
     }
 
     /// Handles a batch that is for this layer, and ignores any other. An error is a protocol
     /// violation by the peer.
     pub(super) fn on_ephemeral(
         &mut self,
+        now: Now,
         link: LinkId,
         batch: &EphemeralBatch,
     ) -> Result<(), String> {
-        let malformed = |_| "malformed log ranges".to_owned();
-        match &batch.words[..] {
-            [RawEphemeral { number: RANGES_EVENT, what, .. }] => {
-                let ranges: Vec<LogRange> = postcard::from_bytes(what).map_err(malformed)?;
-                self.on_log_ranges(link, &ranges);
-                Ok(())
+        let [event] = &batch.words[..] else { return Ok(()) };
+        match event.number {
+            RANGES_EVENT => self.on_log_ranges(link, &decode::<Vec<LogRange>>(event)?),
+            SAME_RANGES_EVENT => self.on_same_log_ranges(link, &decode::<Vec<bool>>(event)?)?,
+            ASK_LATER_EVENT => self.on_ask_later(now, link, decode(event)?),
+            VECTOR_PART_EVENT => {
+                self.on_haves(now, link, &decode::<Vec<Have>>(event)?, Announcement::Partial)?;
             }
-            [RawEphemeral { number: SAME_RANGES_EVENT, what, .. }] => {
-                let are_same: Vec<bool> = postcard::from_bytes(what).map_err(malformed)?;
-                self.on_same_log_ranges(link, &are_same)
-            }
-            _ => Ok(()),
+            _ => {}
         }
+        Ok(())
     }
 
     fn send_ephemeral(&mut self, link: LinkId, number: u16, what: Vec<u8>) {
@@ -78,13 +99,91 @@ impl Broadcast {
         self.send_control(link, Frame::Words(EphemeralBatch { words: vec![event] }));
     }
 
+    fn supports_ranges(&self, link: LinkId) -> bool {
+        self.links.get(&link).is_some_and(|link| link.peer.minor >= RANGES_FROM)
+    }
+
     /// Whether to compare this disk with a peer's by ranges.
     pub(super) fn compares_ranges(&self, link: LinkId) -> bool {
-        let is_supported = self.links.get(&link).is_some_and(|link| link.peer.minor >= RANGES_FROM);
+        self.supports_ranges(link) && self.durable.len() > FEW_LOGS_MAX
+    }
 
-        // A damaged disk sends a digest, because peers may have to delay their answer to it.
-        let is_damaged = self.disk_health == DiskHealth::Lossy;
-        is_supported && !is_damaged && self.durable.len() > FEW_LOGS_MAX
+    /// Whether a peer that has at most `peer_logs` logs would get a long vector over a spare link.
+    fn defers_vector(&self, link: LinkId, peer_logs: usize) -> bool {
+        let is_long = self.durable.len() > peer_logs + FEW_LOGS_MAX;
+        is_long && self.is_spare(link) && self.supports_ranges(link)
+    }
+
+    /// Answers a digest that differs from this disk's.
+    pub(super) fn answer_digest(&mut self, link: LinkId) {
+        // A peer with more logs would have sent ranges.
+        if self.defers_vector(link, FEW_LOGS_MAX) {
+            self.send_ephemeral(link, ASK_LATER_EVENT, to_bytes(&Question::Digest));
+        } else {
+            self.send_vector(link);
+        }
+    }
+
+    fn on_ask_later(&mut self, now: Now, id: LinkId, deferred: Question) {
+        let Some(link) = self.links.get_mut(&id) else { return };
+        if deferred == Question::Ranges {
+            link.pending_ranges = None;
+        }
+
+        // The peer may just not have known yet that this link is the carrier.
+        let delay = if link.is_carrier { CARRIER_ASKS_AFTER } else { ASK_AGAIN_AFTER };
+        link.ask_again_at = Some(now.time + delay);
+    }
+
+    /// Asks again for the vectors that peers have deferred, unless they would defer them again.
+    pub(super) fn ask_again(&mut self, now: Now) {
+        let mut due = Vec::new();
+        for (id, link) in &mut self.links {
+            if link.ask_again_at.take_if(|at| *at <= now.time).is_none() {
+                continue;
+            }
+            if link.is_carrier || self.backlog.is_empty() {
+                due.push(*id);
+            } else {
+                link.ask_again_at = Some(now.time + ASK_AGAIN_AFTER);
+            }
+        }
+
+        for link in due {
+            self.send_log_ranges(link);
+        }
+    }
+
+    /// Sends all but the end of a long vector in small parts, and returns the rest. A slow link
+    /// would take so long over a full frame that the peer would take it for dead.
+    pub(super) fn send_vector_parts<'a>(&mut self, link: LinkId, haves: &'a [Have]) -> &'a [Have] {
+        let mut rest = haves;
+        while rest.len() > LOGS_PER_RANGE && self.supports_ranges(link) {
+            let (part, later) = rest.split_at(LOGS_PER_RANGE);
+            self.send_ephemeral(link, VECTOR_PART_EVENT, to_bytes(&part));
+            rest = later;
+        }
+        rest
+    }
+
+    /// Makes sure that a peer knows everything that is on this disk, before a frame that follows.
+    /// Returns `false`, and sends nothing, if that has to wait.
+    pub(crate) fn disclose_disk(&mut self, id: LinkId) -> bool {
+        if self.withholds_vector(id) {
+            return false;
+        }
+        if !self.compares_ranges(id) {
+            self.send_vector(id);
+            return true;
+        }
+
+        // The peer asks for the vector by itself. After that, announcements keep it current.
+        let Some(link) = self.links.get_mut(&id).filter(|link| link.knows_vector) else {
+            return false;
+        };
+        let grown = std::mem::take(&mut link.unannounced);
+        self.send_haves(id, grown);
+        true
     }
 
     /// Sends the hashes of all ranges, unless the peer has yet to answer the previous ones.
@@ -108,6 +207,11 @@ impl Broadcast {
 
     /// Answers a peer's hashes.
     fn on_log_ranges(&mut self, link: LinkId, ranges: &[LogRange]) {
+        if self.withholds_vector(link) || self.defers_vector(link, ranges.len() * LOGS_PER_RANGE) {
+            self.send_ephemeral(link, ASK_LATER_EVENT, to_bytes(&Question::Ranges));
+            return;
+        }
+
         let haves: Vec<Have> = self.on_disk().collect();
         let mut rest = &haves[..];
         let mut are_same = Vec::new();
@@ -144,6 +248,10 @@ impl Broadcast {
         }
         Ok(())
     }
+}
+
+fn decode<T: DeserializeOwned>(event: &RawEphemeral) -> Result<T, String> {
+    postcard::from_bytes(&event.what).map_err(|_| format!("a malformed event {}", event.number))
 }
 
 /// The entries of a vector that are in the ranges for which `are_same` is true.

@@ -72,6 +72,14 @@ impl Broadcast {
             }
         }
         self.rolled_back.clear();
+
+        // A peer with many logs doesn't repeat its vector unless it is asked.
+        let links: Vec<LinkId> = self.links.keys().copied().collect();
+        for link in links {
+            if self.compares_ranges(link) {
+                self.send_log_ranges(link);
+            }
+        }
     }
 
     /// Lets this server's disk count towards a quorum again, whatever it has lost.

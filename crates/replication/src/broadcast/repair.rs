@@ -111,6 +111,8 @@ pub(super) enum Announcement {
     Incremental,
     /// A `Vector` frame, which is all or part of the list of every log on the disk.
     Full,
+    /// A part of that list which comes before its `Vector` frame.
+    Partial,
 }
 
 impl Repair {
@@ -168,7 +170,7 @@ impl Broadcast {
         // link.
         let delay = match announcement {
             Announcement::Incremental => self.timing.ihave_timeout + sender.frame_time() / 4,
-            Announcement::Full => Duration::ZERO,
+            Announcement::Full | Announcement::Partial => Duration::ZERO,
         };
 
         for have in haves {
@@ -186,8 +188,9 @@ impl Broadcast {
             self.compare_with_have(link, have, now.time + delay);
         }
 
-        if announcement == Announcement::Full {
-            self.gather_vector(link, haves);
+        if announcement != Announcement::Incremental {
+            let is_last = announcement == Announcement::Full && haves.len() < HAVES_MAX;
+            self.gather_vector(link, haves, is_last);
         }
         Ok(())
     }
@@ -286,9 +289,12 @@ impl Broadcast {
         } else if let Some((_, sent_vector)) = matching_sent {
             sent_vector
         } else {
-            self.send_vector(link);
+            self.answer_digest(link);
             return;
         };
+
+        // The peer is about to get the same hash back, or has had it.
+        sender.knows_vector = true;
         for (log, upto) in peer_vector.iter() {
             sender.claims.raise(log, upto, &self.durable);
         }

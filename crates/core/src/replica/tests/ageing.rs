@@ -44,6 +44,26 @@ fn new_link_carries_only_the_ranges_of_logs_that_differ() {
 }
 
 #[test]
+fn site_that_lacks_many_logs_gets_their_list_only_once() {
+    let mut servers = Servers::aged(4, LOGS, 3);
+    for n in 0..4 {
+        servers.disks[n].roster = Some(kit::roster_with_site(4));
+        servers.restart(n);
+    }
+    servers.link_all();
+    let pass_seconds = |servers: &mut Servers, seconds| {
+        (0..seconds * 10).for_each(|_| servers.advance(Duration::from_millis(100)));
+    };
+    pass_seconds(&mut servers, 1);
+    assert_eq!(broadcast(&servers, 3).links_announced(), 1);
+
+    // The other links are asked again once the site has caught up.
+    pass_seconds(&mut servers, 5);
+    assert_eq!(broadcast(&servers, 3).durable(), broadcast(&servers, 0).durable());
+    assert_eq!(broadcast(&servers, 3).links_announced(), 3);
+}
+
+#[test]
 fn token_stays_short_while_a_server_lacks_every_log() {
     let servers = Servers::aged(3, LOGS, 2);
     let broadcast = broadcast(&servers, 0);

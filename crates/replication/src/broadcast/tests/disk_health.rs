@@ -153,7 +153,8 @@ fn vector_is_sent_in_full_frames_and_one_partial() {
         });
         let loaded = LoadedState { logs: logs.collect(), ..LoadedState::default() };
         let mut world = World::new(&config(2), &loaded);
-        world.link(2);
+        // A newer peer would get small parts instead.
+        world.broadcast.link_up(Peer { minor: 7, ..peer(2) }, link(2));
         world.flush();
         world.frame(2, digest(&[(9, 9)]));
         world.broadcast.flush(world.now);

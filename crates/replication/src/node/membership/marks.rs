@@ -164,15 +164,18 @@ impl Membership {
             // A mark covers only the files that were announced before it, so it waits until the
             // peer has been sent the whole list of this server's files.
             let lacks_file_list = broadcast.files.is_listing(*link) && !bug!(MarkBeforeFileList);
-            let must_wait = lacks_file_list || broadcast.withholds_vector(*link);
-            if must_wait || self.marks.sent.contains(link) {
+            if lacks_file_list || self.marks.sent.contains(link) {
                 continue;
             }
-            self.marks.sent.insert(*link);
 
             // The frame has no vector of its own. The peer takes whatever was announced before it
             // as the mark.
-            broadcast.send_vector(*link);
+            let is_disclosed = broadcast.disclose_disk(*link);
+            if !is_disclosed {
+                continue;
+            }
+
+            self.marks.sent.insert(*link);
             let mark = Mark { roster: roster.id, is_healthy, forked: forked.clone() };
             broadcast.send_control(*link, Frame::Mark(mark));
         }
