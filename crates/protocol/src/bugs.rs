@@ -178,6 +178,10 @@ mod seeded {
         GroupsMeet = "groups-meet",
         /// Those who joined a competing creation of a private room become its members.
         CompetingCreationCounts = "competing-creation-counts",
+        /// A write under a competing creation erases the private room's own write.
+        VoidWriteErases = "void-write-erases",
+        /// A room that was made private and public again still counts as private when it merges.
+        ReopenedStaysAccepted = "reopened-stays-accepted",
         /// The owner moderates the group conversations that they are in.
         ConversationHasModerators = "conversation-has-moderators",
         /// The cancellation of a scheduled message is confirmed before it is on every server of the

@@ -24,6 +24,8 @@
 pub mod activity;
 pub mod annotations;
 pub mod audit;
+#[doc(hidden)]
+pub mod creations;
 pub mod deleted_accounts;
 pub mod files;
 pub mod imports;

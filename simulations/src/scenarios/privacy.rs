@@ -7,6 +7,7 @@ use chatty_core::chat::features::account::devices::RevokeDevice;
 use chatty_core::chat::features::account::password::ChangePassword;
 use chatty_core::chat::features::room::group::CreateGroup;
 use chatty_core::chat::features::room::naming::{MakeRoom, RenameRoom};
+use chatty_core::chat::features::room::policy::{Door, RoomRules, SetRoom, Writers};
 use chatty_core::chat::features::user_ref::UserRef;
 use chatty_core::event::Rank;
 use chatty_core::id::RoomId;
@@ -150,7 +151,7 @@ pub(super) fn a_private_room_is_created_twice(context: &mut ScenarioContext<'_>)
     for creator in creators {
         join(context, creator, &name)?;
     }
-    context.perform(ann.id, &make_private(room))?;
+    context.perform(ann.id, &SetRoom { writers: Some(Writers::Ops), ..make_private(room) })?;
     let mid = context.mid();
     let Item::Sent(_) = context.send_to_room(ann.id, &name, SECRET, mid)? else {
         return Err(ScenarioStop::Inconclusive);
@@ -158,6 +159,11 @@ pub(super) fn a_private_room_is_created_twice(context: &mut ScenarioContext<'_>)
     if context.rng.one_in(2) {
         context.perform(eve.id, &ban(room, &ann))?;
     }
+    if context.rng.one_in(2) {
+        context.perform(eve.id, &make_private(room))?;
+    }
+    let writers = Some(Writers::Members);
+    context.perform(eve.id, &SetRoom { room, door: Some(Door::Open), listing: None, writers })?;
 
     context.heal();
     context.wait_for_sync(&[a, b])?;
@@ -171,6 +177,10 @@ pub(super) fn a_private_room_is_created_twice(context: &mut ScenarioContext<'_>)
             state.members(room).eq([ann.account]) && state.rank(room, ann.account) == Rank::Founder;
         if !is_anns {
             let what = format!("on {}, a stranger has a private room", context.server_name(n));
+            return Err(context.violation(what));
+        }
+        if RoomRules::of(state, room).writers != Writers::Ops {
+            let what = format!("on {}, a private room has lost a setting", context.server_name(n));
             return Err(context.violation(what));
         }
     }

@@ -617,9 +617,9 @@ fn denial_reason(
         }
         // The user is an outsider. They learn the required level of a public room, that a listed
         // private room needs an invitation, and nothing about a hidden private room, unless they
-        // believe that they have joined it.
+        // believe that they have joined or created it.
         _ if rules.door == Door::Open => Denied::BelowLevel(required),
-        _ if state.has_void_join(room, account) => Denied::VoidJoin,
+        _ if state.has_void_entry(room, account) => Denied::VoidJoin,
         _ if rules.listing == Listing::Listed => Denied::Uninvited,
         _ => Denied::Unknown,
     }

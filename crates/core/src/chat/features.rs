@@ -161,8 +161,8 @@ fn register_changed(context: &mut CommitContext<'_>) {
         kinds::PROFILE | kinds::PHOTO | kinds::CUSTOM_EMOJI | kinds::NOTIFICATIONS => {
             profiles::changed(context)
         }
-        // The previous address must not stay on disk.
-        kinds::EMAIL => context.erase_superseded(),
+        // The previous address must not stay on disk, and neither must a settled room's shadows.
+        kinds::EMAIL | kinds::CREATION_SETTLED => context.erase_superseded(),
         // The sessions of a revoked API token have to end.
         kinds::API_TOKEN => context.review_sessions(context.event.actor),
         _ => {}

@@ -6,6 +6,7 @@
 //! - `retention.rs` makes old messages expire, and erases them.
 
 pub(crate) mod cache;
+mod contested;
 pub(crate) mod positions;
 pub(crate) mod read_markers;
 pub(crate) mod retention;

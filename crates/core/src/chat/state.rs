@@ -66,9 +66,10 @@ use crate::chat::accounts::cache::AccountCache;
 use crate::chat::accounts::nicknames::NickIndex;
 use crate::chat::registers;
 use crate::chat::registers::{
-    ASSIGNMENT, BANS, CREATION_MARK, IMPORTED_MEMBERS, IMPORTED_USER, OWNER, PERSONAL_INVITATION,
-    PRIVATE_CREATION, PROFILE, ROOM, ROOM_MASKS,
+    ASSIGNMENT, BANS, CREATION_MARK, CREATION_SETTLED, IMPORTED_MEMBERS, IMPORTED_USER, OWNER,
+    PERSONAL_INVITATION, PRIVATE_CREATION, PROFILE, ROOM, ROOM_MASKS, SHADOWS,
 };
+use crate::store::creations::shadows_in;
 use crate::store::deleted_accounts::{data_subject, deleted_by};
 use crate::store::register::{Membership, Register, RegisterKey, write_of};
 use crate::store::{LoadedState, RoomChecksum};
@@ -81,7 +82,7 @@ use crate::types::vector::Vector;
 
 use crate::wire::session::ErrorReason;
 use bans::AddressBanIndex;
-use creations::Overruled;
+use creations::{Overruled, Shadows};
 use deleted_accounts::Heirs;
 use imported::IdentityIndex;
 use masks::MaskIndex;
@@ -101,6 +102,8 @@ pub struct ReplicatedState {
     registers: BTreeMap<RegisterKey, Register>,
     /// The few registers whose value on disk is not the effective one: see `state/creations.rs`.
     overruled: Overruled,
+    /// The writes that have lost on disk, but count if the better ones are void.
+    shadows: Shadows,
     /// The message count and digest of each room that holds messages, as they are on disk.
     checksums: BTreeMap<RoomId, RoomChecksum>,
     /// The members of each room.
@@ -176,10 +179,20 @@ impl ReplicatedState {
         }
 
         // Each deletion of an account scans all rooms, so it is cheapest before any room is loaded.
-        let deletions = loaded.registers.iter().filter(|(key, _)| deleted_by(key).is_some());
-        let rest = loaded.registers.iter().filter(|(key, _)| deleted_by(key).is_none());
-        for (key, value) in deletions.chain(rest) {
-            state.write(*key, value.clone());
+        // A creation mark has to precede its writes, as it does in its log.
+        let is_early = |key: &RegisterKey| {
+            deleted_by(key).is_some() || matches!(key, RegisterKey::Feature(CREATION_MARK, ..))
+        };
+        let early = loaded.registers.iter().filter(|(key, _)| is_early(key));
+        let rest = loaded.registers.iter().filter(|(key, _)| !is_early(key));
+        for (key, value) in early.chain(rest) {
+            if !matches!(key, RegisterKey::Feature(SHADOWS, ..)) {
+                state.write(*key, value.clone());
+            } else if let Some((register, shadows)) = shadows_in(value) {
+                for shadow in shadows {
+                    state.write(register, shadow);
+                }
+            }
         }
         state
     }
@@ -223,8 +236,10 @@ impl ReplicatedState {
             return Applied::default();
         }
 
-        if let Some(verdict) = creations::voidable_in(&key).and_then(|room| self.verdict(room)) {
-            return self.write_with_verdict(&verdict, key, value);
+        if let Some(room) = creations::voidable_in(&key)
+            && self.is_contested_write(room, &key)
+        {
+            return self.write_contested(room, key, value);
         }
 
         let before = self.registers.get(&key).cloned();
@@ -315,7 +330,7 @@ impl ReplicatedState {
                 }
                 applied.renamed_rooms = self.on_room_change(room, subkey);
             }
-            (RegisterKey::Feature(CREATION_MARK | PRIVATE_CREATION, room, _), _) => {
+            (RegisterKey::Feature(PRIVATE_CREATION | CREATION_SETTLED, room, _), _) => {
                 applied.renamed_rooms = self.apply_verdict(room);
             }
             (RegisterKey::Direct(room), Register::Direct { low, high }) => {
@@ -607,8 +622,23 @@ impl ReplicatedState {
     }
 
     /// A room's retention cutoff in Unix milliseconds, or 0 if it has none. A message is gone if
-    /// the time in its ID is at or before the cutoff.
+    /// the time in its ID is at or before the cutoff. A deletion counts even before its cutoff is
+    /// written.
     pub fn cutoff_ms(&self, room: RoomId) -> u64 {
+        let deleted_upto_ms = self.get(registers::room_deletion(room)).unwrap_or(0);
+        self.written_cutoff_ms(room).max(deleted_upto_ms)
+    }
+
+    /// The deleted rooms whose cutoffs are not written yet, each with the cutoff that it needs.
+    pub(crate) fn deletions_without_cutoff(&self) -> impl Iterator<Item = (RoomId, u64)> + '_ {
+        let deletions =
+            self.features_everywhere(ROOM).filter(|(_, subkey, ..)| *subkey == rules::DELETED);
+        let cutoffs = deletions.map(|(room, ..)| (room, self.cutoff_ms(room)));
+        cutoffs.filter(|(room, cutoff_ms)| self.written_cutoff_ms(*room) < *cutoff_ms)
+    }
+
+    /// The retention cutoff that the disk applies to a room.
+    fn written_cutoff_ms(&self, room: RoomId) -> u64 {
         match self.registers.get(&RegisterKey::Floor(room)) {
             Some(Register::Floor { ms, .. }) => *ms,
             _ => 0,

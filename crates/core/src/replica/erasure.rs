@@ -51,6 +51,12 @@ impl Replica {
         retention::pending_cutoffs(&self.chat).next().is_some()
     }
 
+    /// Whether a deleted room's messages can't be erased yet. That is so while a server that is away
+    /// may have a private room with the same name.
+    pub fn has_delayed_deletions(&self) -> bool {
+        self.replicated_state().deletions_without_cutoff().next().is_some()
+    }
+
     /// Whether this server and its linked peers include a majority of the voters.
     pub fn has_quorum(&self) -> bool {
         self.node.has_quorum()

@@ -181,6 +181,6 @@ fn erasure_register(account: AccountId) -> RegisterKey {
 }
 
 /// Whether a register keeps its earliest write, as a room's creation does.
-const fn is_first_write_wins(value: &Register) -> bool {
+pub(super) const fn is_first_write_wins(value: &Register) -> bool {
     matches!(value, Register::Room { .. } | Register::Feature { merge: Merge::First, .. })
 }

@@ -4,8 +4,8 @@
 //!
 //! Planning only reads the store. A [`WriteBatch`] keeps the changes so far in memory, so that
 //! later events of the batch see the effects of earlier ones, and turns them into rows at the end.
-//! It has further methods in the files on annotations, Activity, auditing, deleted accounts and
-//! compaction.
+//! It has further methods in the files on annotations, Activity, auditing, deleted accounts,
+//! creations and compaction.
 //!
 //! - A message's *identity* is its room, author and ID. The *identity index* maps it to the keys of
 //!   its events. Audit records and changes, such as a new topic, have identities there too.
@@ -31,6 +31,7 @@ use chatty_protocol::types::time::Key;
 
 use super::activity::write::ActivityChanges;
 use super::annotations::AnnotationReader;
+use super::creations::CREATION_SETTLED;
 use super::deleted_accounts::deleted_by;
 use super::files::FileRow;
 use super::timeline::{self, Timeline};
@@ -270,6 +271,14 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         Ok(held)
     }
 
+    /// Like [`Self::register`], for a register that the batch only reads.
+    pub(super) fn read_register(&self, key: RegisterKey) -> Result<Option<Register>, S::Error> {
+        match self.registers.get(&key) {
+            Some(held) => Ok(held.clone()),
+            None => self.store.register(&key),
+        }
+    }
+
     /// The keys of a feature's registers in a room, including this batch. A key may be listed
     /// twice.
     pub(super) fn feature_registers(
@@ -290,6 +299,12 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
         // The personal data of a deleted account is not merged, only queued for erasure.
         let is_discarded = self.discard_if_personal(&register, &value)?;
         if is_discarded {
+            return Ok(());
+        }
+
+        // In a room that may have been created twice, the loser may have to be kept.
+        let is_merged = self.merge_if_contested(register, &value)?;
+        if is_merged {
             return Ok(());
         }
 
@@ -316,6 +331,10 @@ impl<'a, S: StoreReader> WriteBatch<'a, S> {
             if resume_after.is_some() {
                 self.superseded.insert(key, Some(Successor::Activity(resume_after)));
             }
+        }
+
+        if let RegisterKey::Feature(CREATION_SETTLED, room, _) = register {
+            self.remove_shadows(room, key)?;
         }
 
         // An account is deleted, with or without its messages.

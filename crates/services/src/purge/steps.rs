@@ -78,6 +78,8 @@ impl LocalPurge {
     /// Erases the deleted messages with their attachments, and rewrites the database. If some text
     /// remains, the error first reports the rewrite and then says what remains.
     pub(super) async fn purge(&self) -> Outcome {
+        let has_delayed_deletions =
+            self.request(|replica, _| replica.has_delayed_deletions()).await?;
         let began = Instant::now();
         self.on_disk(|store| store.check_space()).await?;
         let is_all_erased = self.erase().await?;
@@ -107,6 +109,14 @@ impl LocalPurge {
             problems.push(
                 "Some deleted text remains, because a majority of the servers has not stored its deletion yet; try \
                  again when they are reachable"
+                    .to_owned(),
+            );
+        }
+
+        if has_delayed_deletions {
+            problems.push(
+                "The messages of a deleted room remain, because a server that is away may have a private room with \
+                 the same name; try again when all servers are reachable"
                     .to_owned(),
             );
         }

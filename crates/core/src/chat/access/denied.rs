@@ -114,7 +114,7 @@ pub(crate) enum Denied {
     Unknown,
     /// The room is private but listed in the directory, and the user has not been admitted.
     Uninvited,
-    /// The room is private, and the user has only joined a competing creation of it.
+    /// The room is private, and the user has only joined or made a competing creation of it.
     VoidJoin,
     /// The user was admitted to the room, but has not joined it yet.
     Unjoined,

@@ -32,7 +32,6 @@ use crate::chat::state::{ReplicatedState, modes};
 use crate::chat::{Chat, registers};
 use crate::io::{Output, Severity};
 use crate::node::Node;
-use crate::store::register::RegisterKey;
 use crate::store::{Compacted, Query, RetentionCount, RetentionCutoffs, Rows, Swept};
 use crate::types::audit::AUDIT_ROOM;
 use crate::types::event::{Body, Floor, KEEP_MESSAGES_MAX, Retention, Topic, first_eight};
@@ -206,6 +205,8 @@ impl Chat {
         }
 
         self.free_names(node, now); // those of guests who have long been absent
+        self.complete_deletions(node, now);
+        self.settle_rooms(node, now);
         clear_deleted_rooms(self, node, now);
         clear_expired_statuses(self, node, now);
         reports::close_expired(self, node, now);
@@ -254,7 +255,9 @@ impl Chat {
     /// cutoffs. If any of either must still wait, it schedules itself again.
     fn erase_replicated(&mut self, node: &mut Node, now: Now) {
         self.compact_if_deletion_replicated(node);
-        let mut must_check_again = !self.retention.pending_deletions.is_empty();
+        let is_deletion_waiting = self.complete_deletions(node, now);
+        let mut must_check_again =
+            is_deletion_waiting || !self.retention.pending_deletions.is_empty();
 
         let mut replicated_cutoffs = (*self.retention.adopted_cutoffs).clone();
         for (room, cutoff_ms, key) in self.state.cutoffs() {
@@ -314,7 +317,10 @@ impl Chat {
         }
         while let Some(room) = self.retention.unchecked_rooms.pop_front() {
             let policy = self.retention_of(node, room);
-            if policy.is_for_ever() || !self.is_cutoff_setter(node, now, room) {
+            if policy.is_for_ever()
+                || !self.is_cutoff_setter(node, now, room)
+                || self.must_delay_cutoff(node, now, room)
+            {
                 continue;
             }
 
@@ -489,7 +495,8 @@ fn needs_clearing(state: &ReplicatedState, room: RoomId) -> bool {
 }
 
 fn has_topic(state: &ReplicatedState, room: RoomId) -> bool {
-    !state.topic(room).is_empty() || !state.imported_topic(room).is_empty()
+    state.stored_topic(room).is_some_and(|(_, text)| !text.is_empty())
+        || !state.imported_topic(room).is_empty()
 }
 
 fn has_section(state: &ReplicatedState, room: RoomId) -> bool {
@@ -527,9 +534,10 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
 
 /// Replaces the topics, keys and sections of deleted rooms by empty ones, as events with no author.
 fn clear_deleted_rooms(chat: &mut Chat, node: &mut Node, now: Now) {
-    // Deleting a room sets its cutoff, so every deleted room is among these.
+    // A deletion that is final has a cutoff, so its room is among these.
     let rooms: Vec<RoomId> = (chat.state.cutoffs().map(|(room, ..)| room))
         .filter(|room| needs_clearing(&chat.state, *room))
+        .filter(|room| !chat.is_deletion_provisional(node, *room))
         .filter(|room| chat.is_cutoff_setter(node, now, *room))
         .collect();
     for room in rooms {
@@ -541,6 +549,12 @@ fn clear_deleted_rooms(chat: &mut Chat, node: &mut Node, now: Now) {
 fn clear_deleted_room(chat: &mut Chat, node: &mut Node, now: Now, room: RoomId) {
     let by = Author::without_session(NOBODY);
     let had_topic = has_topic(&chat.state, room);
+
+    // The empty values must not be void, and must not keep the old ones as shadows.
+    if chat.is_own_creation_void(node, room) {
+        chat.mark_creation(node, now, room);
+    }
+    chat.settle_if_possible(node, now, room);
 
     let mut changes = Vec::new();
     if !chat.state.imported_topic(room).is_empty() {
@@ -557,7 +571,7 @@ fn clear_deleted_room(chat: &mut Chat, node: &mut Node, now: Now, room: RoomId) 
         changes.into_iter().map(|change| change.map_err(|(_, reason)| reason)).collect();
 
     // An ordinary topic has its own kind of event. To win, the empty one is stamped after the old.
-    if had_topic && let Some(old_topic) = chat.state.written_by(&RegisterKey::Topic(room)) {
+    if had_topic && let Some((old_topic, _)) = chat.state.stored_topic(room) {
         let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });
         writes.push(node.append(now, old_topic.hlc, (room, NOBODY, NO_MID), &empty));
     }

@@ -27,8 +27,8 @@ use chatty_protocol::features::room::policy::{Door, Listing, Writers};
 use chatty_protocol::features::timeline::pins::Place;
 
 use super::values::{
-    CodeUse, CreationMark, Invitation, Invitee, Position, PrivateCreation, SentEmails,
-    StoredAddress, StoredApiToken, StoredLink, StoredSubscription,
+    CodeUse, Invitation, Invitee, Position, PrivateCreation, SentEmails, StoredAddress,
+    StoredApiToken, StoredLink, StoredSubscription,
 };
 use super::{Audience, RegisterKind, Revokes, Trailing, TypedKey};
 use crate::chat::accounts::{GuestUsage, LAST_USED, NAME, PASSWORD, StoredDevice};
@@ -44,6 +44,7 @@ use crate::chat::state::read_state::ReadState;
 use crate::chat::state::reports::{Evidence, Route};
 use crate::chat::state::rules::{DELETED, FOUNDER, JOIN_POLICY, LISTING, WRITERS};
 use crate::chat::state::visitors::VisitorTrace;
+use crate::store::creations::{self, CreationMark};
 use crate::store::register::FeatureKey;
 use crate::store::{FeatureVersions, deleted_accounts};
 use crate::types::event::Merge;
@@ -486,15 +487,21 @@ registers! {
         /// The second group that is paged if this group leaves an alert unacknowledged.
         user_group_fallback(name: &str) at (cluster(), hash(&fold(name))) => Option<Fallback>, Last;
     }
-    // These two kinds are explained in `state/creations.rs`.
+    // These four kinds are explained in `state/creations.rs`.
     CREATION_MARK = 96 since 8, revokes Nothing, notifies [] {
-        /// The creation of the room under which a log writes. `hash` is derived from the log and
-        /// the mark.
+        /// The creation of the room under which a log writes. `hash` is different for each mark.
         creation_mark(room: RoomId, hash: u128) at (room, hash) => CreationMark, First;
     }
     PRIVATE_CREATION = 97 since 8, revokes RoomAccess, notifies [] {
-        /// The creation of the room that was made private. `log` is the origin of the write.
-        private_creation(room: RoomId, log: u128) at (room, log) => PrivateCreation, First;
+        /// The creation of the room that was made private. `log` is the origin of the write that
+        /// recorded it. `None` withdraws the record.
+        private_creation(room: RoomId, log: u128) at (room, log) => Option<PrivateCreation>, Last;
+    }
+    // This number is for rows that the store derives: see `store/creations.rs`.
+    SHADOWS = 98 since 8, revokes Nothing, notifies [] {}
+    CREATION_SETTLED = 99 since 8, revokes Nothing, notifies [] {
+        /// The room's shadows can be erased, because it is deleted or none of its writes can be void.
+        creation_settled(room: RoomId) at (room, 0) => (), First;
     }
 }
 
@@ -538,6 +545,9 @@ const _: () = {
     assert!(ANNOTATION == annotation::ANNOTATION && ERASED_ACCOUNT == annotation::ERASED_ACCOUNT);
     assert!(FLAG == flag::FLAG && ACTIVITY_USED == flag::ACTIVITY_USED);
     assert!(AUDIT == audit::AUDIT);
+    assert!(READ == creations::READ && CREATION_MARK == creations::CREATION_MARK);
+    assert!(PRIVATE_CREATION == creations::PRIVATE_CREATION && SHADOWS == creations::SHADOWS);
+    assert!(CREATION_SETTLED == creations::CREATION_SETTLED);
     assert!(PHOTO == image::PHOTO && CUSTOM_EMOJI == image::CUSTOM_EMOJI);
     assert!(DELETED_ACCOUNT == deleted_accounts::DELETED_ACCOUNT);
 

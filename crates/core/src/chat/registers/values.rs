@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::types::id::{AccountId, EventId, Mid, Origin, RoomId};
+use crate::types::id::{AccountId, Mid, Origin, RoomId};
 use crate::types::push::Subscription;
 use crate::types::time::Key;
 use crate::types::token::LoginClaims;
@@ -147,24 +147,16 @@ pub(crate) struct Position {
     pub(crate) floor: Origin,
 }
 
-/// Says under which creation of a room some of the writes to that room were made.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) struct CreationMark {
-    /// The log that has the creation. No log creates a room twice.
-    pub(crate) creation: Origin,
-    /// The one event that the mark is for, which repeats a write in another log. With `None`, the
-    /// mark is for the events that follow it in its own log, up to the room's next such mark.
-    pub(crate) copy: Option<EventId>,
-}
-
 /// The creation of a room that a user has made private.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct PrivateCreation {
-    /// The creating event. Its content follows, because the event is erased if a competing creation
-    /// is earlier.
+    /// The creating event. Its content follows, because the event is erased if an earlier competing
+    /// creation has no mark.
     pub(crate) created: Key,
     pub(crate) creator: AccountId,
     pub(crate) name: String,
     /// This creation, and those that the user's server had already merged with it.
     pub(crate) accepted: BTreeSet<Origin>,
+    /// Whether a user who knew of a competing creation has made the room public again.
+    pub(crate) is_reopened: bool,
 }

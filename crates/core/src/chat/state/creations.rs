@@ -4,24 +4,24 @@
 //! room. Public rooms simply merge. But if Ann has made hers private, then Eve, who created the
 //! other one, must not end up as its member or its founder. Two kinds of register prevent that:
 //!
-//! - A [`CreationMark`] says under which creation a log writes to the room. It precedes those
+//! - A [`CreationMark`](creations::CreationMark) says under which creation a log writes to the room. It precedes those
 //!   writes in the log, so no server has one of them without it.
 //! - A [`PrivateCreation`] says which creation was made private, and who its creator is.
 //!
 //! Once a room has a private creation, every other creation is *void*, and so is every write that
-//! is marked with one. That stays so if the room is made public again. If several creations were
-//! made private, none of them is void, and the earliest names the founder. A write without a mark
-//! is never void. `sessions/rooms/creations.rs` decides when the two registers are written.
+//! is marked with one. If several creations were made private, none of them is void, and the earliest
+//! names the founder. A write without a mark is never void. `sessions/rooms/creations.rs` decides
+//! when the two registers are written.
+//!
+//! Making the room public again withdraws its private creation, unless a competing creation is known
+//! by then. In that case, what is void stays void.
 //!
 //! # Stored and effective values
 //!
-//! The disk merges registers without regard to any of this, and erases the writes that lose. So the
-//! result can only depend on each register's *stored* value, which may be void. The rest of the
-//! state sees the *effective* value instead, for which a void register counts as unwritten.
-//!
-//! A void write may have replaced a valid one, which is then lost. That must neither open the room
-//! nor lock its creator out, so the private creation stands in for three registers: the room's
-//! creation, its join policy and its creator's membership.
+//! The disk merges registers without knowing what is void, so a register's *stored* value may be
+//! void. But the disk also keeps the best write of each other creation, as a *shadow*
+//! ([`crate::store::creations`]). The rest of the state sees the *effective* value, which is the best
+//! of these writes that is not void.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,10 +31,11 @@ use super::rules::{DELETED, JOIN_POLICY, is_name};
 use super::typed::Written;
 use super::{Applied, ReplicatedState};
 use crate::bugs::bug;
-use crate::chat::registers::values::{CreationMark, PrivateCreation};
+use crate::chat::registers::values::PrivateCreation;
 use crate::chat::registers::{
-    self, BANS, CREATION_MARK, PRIVATE_CREATION, READ, ROOM, ROOM_MASKS, RegisterKind,
+    self, BANS, CREATION_MARK, PRIVATE_CREATION, ROOM, ROOM_MASKS, RegisterKind,
 };
+use crate::store::creations::{self, Marks, marked_creation, retain_contenders};
 use crate::store::register::{Membership, Register, RegisterKey, write_of};
 use crate::types::event::{Event, Merge, Msg};
 use crate::types::id::{AccountId, EventId, Log, Origin, RoomId};
@@ -45,48 +46,30 @@ use crate::types::to_bytes;
 /// register was never written.
 pub(super) type Overruled = BTreeMap<RegisterKey, Option<Register>>;
 
+/// The shadows of each register that has any, with the best first.
+pub(super) type Shadows = BTreeMap<RegisterKey, Vec<Register>>;
+
 /// The room of a register whose writes can be void, or `None` for any other register.
 pub(crate) fn voidable_in(register: &RegisterKey) -> Option<RoomId> {
     match *register {
-        // A deletion can't be undone, because its retention cutoff erases the messages on disk.
-        RegisterKey::Feature(ROOM, _, DELETED)
-        | RegisterKey::Feature(READ | CREATION_MARK | PRIVATE_CREATION, ..)
-        | RegisterKey::Floor(_)
-        | RegisterKey::Mark(..)
-        | RegisterKey::Direct(_)
-        | RegisterKey::Nick(_)
-        | RegisterKey::Log(_) => None,
-        RegisterKey::Feature(kind, room, _) => RegisterKind::of(kind).map(|_| room),
-        RegisterKey::Room(room)
-        | RegisterKey::Topic(room)
-        | RegisterKey::Keep(room)
-        | RegisterKey::Member(room, _)
-        | RegisterKey::Role(room, _) => Some(room),
+        RegisterKey::Feature(kind, ..) if RegisterKind::of(kind).is_none() => None,
+        _ => creations::voidable_in(register),
     }
 }
 
-/// The creation under which an event was written, according to the marks of its room.
-fn marked_creation(marks: &[Written<CreationMark>], event: EventId) -> Option<Origin> {
-    let own_mark = marks.iter().find(|mark| mark.value.copy == Some(event));
-    let earlier_in_log = marks.iter().filter(|mark| {
-        mark.value.copy.is_none() && mark.key.event().log == event.log && mark.key.seq < event.seq
-    });
-    let mark = own_mark.or_else(|| earlier_in_log.max_by_key(|mark| mark.key.seq))?;
-    Some(mark.value.creation)
-}
-
 /// What the private creations of a room say about the writes to it.
-pub(super) struct Verdict {
-    room: RoomId,
+struct Verdict {
     /// The earliest of the creations that were made private.
     founding: PrivateCreation,
+    /// Whether several creations were made private.
+    has_rivals: bool,
     /// The last event that recorded a private creation.
-    made_private: Key,
-    /// The author of that event.
-    made_private_by: AccountId,
+    recorded: Key,
+    /// The last record that nobody has reopened, and its author.
+    made_private: Option<(Key, AccountId)>,
     /// The creations that are not void.
     accepted: BTreeSet<Origin>,
-    marks: Vec<Written<CreationMark>>,
+    marks: Marks,
 }
 
 impl Verdict {
@@ -99,34 +82,39 @@ impl Verdict {
             .is_some_and(|creation| self.is_void_creation(creation))
     }
 
-    /// The effective value of a register with this stored value.
-    fn effective(&self, register: RegisterKey, stored: Option<&Register>) -> Option<Register> {
-        let is_void = stored.and_then(Register::winner).is_some_and(|write| self.is_void(write));
-        let valid = stored.filter(|_| !is_void);
-        let founding = &self.founding;
+    /// The effective value of a register with these writes, of which the best is first.
+    fn effective(&self, register: RegisterKey, writes: &[Register]) -> Option<Register> {
+        let is_void = |write: &Register| write.winner().is_some_and(|key| self.is_void(key));
+        let valid = writes.iter().find(|write| !is_void(write));
 
         match register {
-            RegisterKey::Room(_) if stored.is_some() => Some(Register::Room {
-                key: founding.created,
-                founder: founding.creator,
-                name: founding.name.clone(),
+            RegisterKey::Room(_) if !writes.is_empty() => Some(Register::Room {
+                key: self.founding.created,
+                founder: self.founding.creator,
+                name: self.founding.name.clone(),
             }),
-            RegisterKey::Member(_, account) if is_void && account == founding.creator => {
-                Some(Register::Member { key: founding.created, state: Membership::Joined })
-            }
-            // The join policy follows the private creation in its log. The room is private even
-            // before it arrives, or a user whose join was just voided could join again.
-            RegisterKey::Feature(ROOM, _, JOIN_POLICY)
-                if valid.and_then(Register::winner) < Some(self.made_private) =>
-            {
-                Some(Register::Feature {
-                    key: self.made_private,
-                    merge: Merge::Last,
-                    value: to_bytes(&Door::Invited),
-                    by: self.made_private_by,
-                })
-            }
+            RegisterKey::Feature(ROOM, _, JOIN_POLICY) => self.join_policy(valid),
             _ => valid.cloned(),
+        }
+    }
+
+    /// The effective join policy, given the best write to it that is not void.
+    fn join_policy(&self, valid: Option<&Register>) -> Option<Register> {
+        let Some((key, by)) = self.made_private else { return valid.cloned() };
+        let private = to_bytes(&Door::Invited);
+
+        // The join policy follows the private creation in its log. The room is private even before
+        // it arrives, or a user whose join was just voided could join again.
+        let is_outdated = valid.and_then(Register::winner) < Some(key);
+        // Whoever opens the room reopens the records that they know. So this write was made without
+        // knowing of the other private room, and must not open it.
+        let opens_rival = self.has_rivals
+            && matches!(valid, Some(Register::Feature { value, .. }) if *value != private);
+
+        if is_outdated || opens_rival {
+            Some(Register::Feature { key, merge: Merge::Last, value: private, by })
+        } else {
+            valid.cloned()
         }
     }
 }
@@ -134,13 +122,34 @@ impl Verdict {
 impl ReplicatedState {
     /// Whether some creation of a room is recorded as private.
     pub(crate) fn has_private_creation(&self, room: RoomId) -> bool {
-        self.subjects(PRIVATE_CREATION, room).next().is_some()
+        self.private_creations(room).next().is_some()
+    }
+
+    /// The records of a room's private creations that are not withdrawn, each with its subject.
+    pub(crate) fn private_creations(
+        &self,
+        room: RoomId,
+    ) -> impl Iterator<Item = (u128, Written<PrivateCreation>)> {
+        self.subjects(PRIVATE_CREATION, room).filter_map(move |log| {
+            let Written { value, by, key } =
+                self.written(registers::private_creation(room, log))?;
+            Some((log, Written { value: value?, by, key }))
+        })
+    }
+
+    /// Whether a room has a private creation, and another creation that is void or private too.
+    pub(crate) fn knows_competing_creation(&self, room: RoomId) -> bool {
+        self.verdict(room).is_some_and(|verdict| {
+            let mut creations = verdict.marks.iter().map(|(_, mark)| mark.creation);
+            verdict.has_rivals || creations.any(|creation| verdict.is_void_creation(creation))
+        })
     }
 
     /// The marks of all logs for a room.
-    pub(crate) fn creation_marks(&self, room: RoomId) -> Vec<Written<CreationMark>> {
+    pub(crate) fn creation_marks(&self, room: RoomId) -> Marks {
         let hashes = self.subjects(CREATION_MARK, room);
-        hashes.filter_map(|hash| self.written(registers::creation_mark(room, hash))).collect()
+        let marks = hashes.filter_map(|hash| self.written(registers::creation_mark(room, hash)));
+        marks.map(|mark| (mark.key, mark.value)).collect()
     }
 
     /// The creation of a room under which an event was written, if it is marked with one.
@@ -148,10 +157,20 @@ impl ReplicatedState {
         marked_creation(&self.creation_marks(room), event)
     }
 
+    /// Whether a room no longer keeps shadows.
+    pub(crate) fn is_settled(&self, room: RoomId) -> bool {
+        self.has(registers::creation_settled(room))
+    }
+
+    /// The rooms that have shadows, with repetitions.
+    pub(crate) fn rooms_with_shadows(&self) -> impl Iterator<Item = RoomId> {
+        self.shadows.keys().filter_map(voidable_in)
+    }
+
     /// The event that voids this creation of a room, or `None` if the creation is not void.
     pub(crate) fn voided_by(&self, room: RoomId, creation: Origin) -> Option<Key> {
         let verdict = self.verdict(room)?;
-        verdict.is_void_creation(creation).then_some(verdict.made_private)
+        verdict.is_void_creation(creation).then_some(verdict.recorded)
     }
 
     /// Whether an event was written under a void creation of a room. This is for what belongs to a
@@ -168,10 +187,29 @@ impl ReplicatedState {
             && write_of(log, event).is_some_and(|(register, _)| voidable_in(&register).is_some())
     }
 
-    /// Whether the last write to a user's membership of a room is a void join.
-    pub(crate) fn has_void_join(&self, room: RoomId, account: AccountId) -> bool {
-        let stored = self.overruled.get(&RegisterKey::Member(room, account));
-        matches!(stored, Some(Some(Register::Member { state: Membership::Joined, .. })))
+    /// Whether a user believes that they are in a room only because of a void write: their last join,
+    /// or their creation of the room.
+    pub(crate) fn has_void_entry(&self, room: RoomId, account: AccountId) -> bool {
+        if let Some(stored) = self.overruled.get(&RegisterKey::Member(room, account)) {
+            return matches!(stored, Some(Register::Member { state: Membership::Joined, .. }));
+        }
+
+        let register = RegisterKey::Room(room);
+        let overruled = self.overruled.get(&register).into_iter().flatten();
+        let mut losers = overruled.chain(self.shadows.get(&register).into_iter().flatten());
+        let has_created = losers.any(|creation| {
+            matches!(creation, Register::Room { key, founder, .. }
+                if *founder == account && self.is_under_void_creation(room, *key))
+        });
+        has_created && self.membership(room, account).is_none()
+    }
+
+    /// A room's topic as it is on disk, which may be void.
+    pub(crate) fn stored_topic(&self, room: RoomId) -> Option<(Key, &str)> {
+        match self.stored(&RegisterKey::Topic(room))? {
+            Register::Topic { key, text } => Some((*key, text)),
+            _ => None,
+        }
     }
 
     /// Like [`Self::winner`], but a void write counts too. A new write has to be later than that,
@@ -186,60 +224,82 @@ impl ReplicatedState {
     }
 
     /// Returns `None` for a room without a private creation, in which every write counts.
-    pub(super) fn verdict(&self, room: RoomId) -> Option<Verdict> {
-        let logs = self.subjects(PRIVATE_CREATION, room);
+    fn verdict(&self, room: RoomId) -> Option<Verdict> {
         let records: Vec<Written<PrivateCreation>> =
-            logs.filter_map(|log| self.written(registers::private_creation(room, log))).collect();
-        let earliest = records.iter().min_by_key(|record| record.value.created)?;
-        let last = records.iter().max_by_key(|record| record.key)?;
+            self.private_creations(room).map(|(_, record)| record).collect();
+        let founding = &records.iter().min_by_key(|record| record.value.created)?.value;
+        let still_private = records.iter().filter(|record| !record.value.is_reopened);
 
         Some(Verdict {
-            room,
-            founding: earliest.value.clone(),
-            made_private: last.key,
-            made_private_by: last.by,
+            founding: founding.clone(),
+            has_rivals: records.iter().any(|record| record.value.created != founding.created),
+            recorded: records.iter().map(|record| record.key).max()?,
+            made_private: still_private.map(|record| (record.key, record.by)).max(),
             accepted: records.iter().flat_map(|record| &record.value.accepted).copied().collect(),
             marks: self.creation_marks(room),
         })
     }
 
     /// A register's value as it is on disk.
-    fn stored(&self, register: &RegisterKey) -> Option<Register> {
+    fn stored(&self, register: &RegisterKey) -> Option<&Register> {
         match self.overruled.get(register) {
-            Some(stored) => stored.clone(),
-            None => self.registers.get(register).cloned(),
+            Some(stored) => stored.as_ref(),
+            None => self.registers.get(register),
         }
     }
 
-    /// Merges a write into a register of a room that has a private creation.
-    pub(super) fn write_with_verdict(
+    /// Whether a write to this register of a room may be void, or may get or be a shadow.
+    pub(super) fn is_contested_write(&self, room: RoomId, register: &RegisterKey) -> bool {
+        let has_marks = self.subjects(CREATION_MARK, room).next().is_some();
+        (has_marks && self.registers.contains_key(register)) || self.has_private_creation(room)
+    }
+
+    /// Merges a write for which [`Self::is_contested_write`] holds.
+    pub(super) fn write_contested(
         &mut self,
-        verdict: &Verdict,
+        room: RoomId,
         register: RegisterKey,
         value: Register,
     ) -> Applied {
-        let merged = match self.stored(&register) {
-            Some(mut stored) => {
-                stored.merge(&value);
-                stored
-            }
-            None => value,
-        };
-        let renamed_rooms = self.put_into_effect(verdict, register, Some(merged));
+        let verdict = self.verdict(room);
+        let marks = self.creation_marks(room);
+        let writes = self.update_shadows(room, register, Some(value), &marks);
+        let renamed_rooms = self.put_into_effect(room, verdict.as_ref(), register, &writes);
         Applied { renamed_rooms, ..Applied::default() }
     }
 
-    /// Works out the effective values of a room's registers again, after it has got a mark or a
-    /// private creation. Returns the rooms whose names or heirs change.
+    /// Works out the effective values of a room's registers again, after its private creations have
+    /// changed or it was settled. Returns the rooms whose names or heirs change.
     pub(super) fn apply_verdict(&mut self, room: RoomId) -> BTreeSet<RoomId> {
-        let mut changed_rooms = BTreeSet::new();
-        let Some(verdict) = self.verdict(room) else { return changed_rooms };
+        let verdict = self.verdict(room);
+        let marks = self.creation_marks(room);
 
+        let mut changed_rooms = BTreeSet::new();
         for register in self.voidable_registers(room) {
-            let stored = self.stored(&register);
-            changed_rooms.extend(self.put_into_effect(&verdict, register, stored));
+            let writes = self.update_shadows(room, register, None, &marks);
+            changed_rooms.extend(self.put_into_effect(room, verdict.as_ref(), register, &writes));
         }
         changed_rooms
+    }
+
+    /// Works out a register's shadows as the disk does, with a new write if there is one. Returns the
+    /// new stored value, followed by the shadows.
+    fn update_shadows(
+        &mut self,
+        room: RoomId,
+        register: RegisterKey,
+        new_write: Option<Register>,
+        marks: &Marks,
+    ) -> Vec<Register> {
+        let mut writes = self.shadows.remove(&register).unwrap_or_default();
+        writes.extend(self.stored(&register).cloned());
+        writes.extend(new_write);
+        retain_contenders(&mut writes, marks, self.is_settled(room));
+
+        if writes.len() > 1 {
+            self.shadows.insert(register, writes[1..].to_vec());
+        }
+        writes
     }
 
     /// The registers of a room that a verdict can affect.
@@ -266,15 +326,20 @@ impl ReplicatedState {
         found
     }
 
-    /// Sets a register's stored value, and derives its effective value and the indexes from that.
-    /// Returns the rooms whose names or heirs change.
+    /// Sets a register's stored value, which is the first of `writes`, and derives its effective value
+    /// and the indexes. Returns the rooms whose names or heirs change.
     fn put_into_effect(
         &mut self,
-        verdict: &Verdict,
+        room: RoomId,
+        verdict: Option<&Verdict>,
         register: RegisterKey,
-        stored: Option<Register>,
+        writes: &[Register],
     ) -> BTreeSet<RoomId> {
-        let effective = verdict.effective(register, stored.as_ref());
+        let stored = writes.first().cloned();
+        let effective = match verdict {
+            Some(verdict) => verdict.effective(register, writes),
+            None => stored.clone(),
+        };
         if effective == stored {
             self.overruled.remove(&register);
         } else {
@@ -286,7 +351,7 @@ impl ReplicatedState {
 
         let before = self.registers.remove(&register);
         let Some(value) = effective else {
-            return self.unindex(verdict.room, register, before.as_ref());
+            return self.unindex(room, register, before.as_ref());
         };
         self.registers.insert(register, value.clone());
         self.update_indexes(register, before.as_ref(), &value).renamed_rooms
@@ -310,6 +375,15 @@ impl ReplicatedState {
             }
             // An empty value lists no mask.
             RegisterKey::Feature(ROOM_MASKS, _, subkey) => self.masks.update(room, subkey, &[]),
+            RegisterKey::Feature(ROOM, _, DELETED) => {
+                self.deleted_room_count -= 1;
+                for register in self.voidable_registers(room) {
+                    if let RegisterKey::Member(_, account) = register {
+                        self.reindex_member(room, account);
+                    }
+                }
+                changed_rooms = self.rebuild_names();
+            }
             RegisterKey::Feature(ROOM, _, subkey) if is_name(subkey) => {
                 changed_rooms = self.rebuild_names();
             }

@@ -283,7 +283,7 @@ impl ReplicatedState {
     }
 
     /// Builds the index anew, and returns the rooms whose names change. This is for the rare case
-    /// that a rename turns out to be void, because [`Self::reindex_names`] only adds names.
+    /// that a rename or a deletion turns out to be void, because [`Self::reindex_names`] only adds names.
     pub(super) fn rebuild_names(&mut self) -> BTreeSet<RoomId> {
         let old = std::mem::take(&mut self.room_names);
 

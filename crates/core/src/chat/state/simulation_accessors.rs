@@ -18,7 +18,7 @@ impl ReplicatedState {
     /// under that creation may be void.
     pub fn has_competing_creation(&self, room: RoomId) -> bool {
         let creation = self.written_by(&RegisterKey::Room(room)).map(|key| key.origin);
-        self.creation_marks(room).iter().any(|mark| Some(mark.value.creation) != creation)
+        self.creation_marks(room).iter().any(|(_, mark)| Some(mark.creation) != creation)
     }
 
     /// A copy of the state without the direct conversations that have no retained messages. Servers

@@ -39,8 +39,18 @@ impl Cluster {
 
     /// Likewise, but each server takes the others to have this version.
     pub(crate) fn with_version(minor: u16) -> (Self, User) {
-        let configs = (1..=3).map(|n| kit::config(n, 3)).collect();
-        let mut servers = Servers::new(configs, &Disk::default());
+        Self::start(3, &Disk::default(), minor)
+    }
+
+    /// Like [`Self::new`], with a fourth server at a site that may be away.
+    pub(crate) fn with_site() -> (Self, User) {
+        let disk = Disk { roster: Some(kit::roster_with_site(4)), ..Disk::default() };
+        Self::start(4, &disk, SERVER_MINOR)
+    }
+
+    fn start(count: u8, disk: &Disk, minor: u16) -> (Self, User) {
+        let configs = (1..=count).map(|n| kit::config(n, count)).collect();
+        let mut servers = Servers::new(configs, disk);
         servers.minor = minor;
         servers.link_all();
         let mut cluster = Self { servers, last_id: 0, received: Vec::new() };

@@ -13,6 +13,7 @@ pub use chatty_protocol::features::members::member_list::{
 };
 
 use crate::chat::access::Permission;
+use crate::chat::features::room::policy::{Door, RoomRules};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::presence::Presence;
@@ -138,9 +139,14 @@ pub(super) fn participants(
     state: &ReplicatedState,
     presence: &Presence,
 ) -> BTreeSet<AccountId> {
-    // A server that has not heard of an account's deletion may still report it as present.
-    let is_watching =
-        |user: &AccountId| !state.is_member(room, *user) && !state.is_account_deleted(*user);
+    // A server that has not heard of an account's deletion may still report it as present. So may
+    // one that has not heard that the user was only in a competing creation of this private room.
+    let is_stranger = |user: AccountId| {
+        state.has_void_entry(room, user) && RoomRules::of(state, room).door != Door::Open
+    };
+    let is_watching = |user: &AccountId| {
+        !state.is_member(room, *user) && !state.is_account_deleted(*user) && !is_stranger(*user)
+    };
     state.members(room).chain(presence.in_room(room).filter(is_watching)).collect()
 }
 

@@ -138,7 +138,11 @@ impl FeatureHandler for DeleteRoom {
         let ahead_ms = context.max_skew_ms().saturating_mul(2);
         let cutoff_ms = context.clock_ms().saturating_add(ahead_ms);
         context.change(registers::room_deletion(self.room), &cutoff_ms)?;
-        context.set_cutoff(self.room, cutoff_ms)?;
+
+        // The cutoff can't be undone. If it has to wait, `history/contested.rs` writes it.
+        if !context.may_write_become_void(self.room) {
+            context.set_cutoff(self.room, cutoff_ms)?;
+        }
         context.done();
         Ok(())
     }

@@ -179,8 +179,8 @@ pub(super) fn keep_requester_in(
     context.add_member(room, account)
 }
 
-/// Writes a room's join policy, unless it is known to have that value already. Making a room private
-/// also records which creation of the room is meant: see `state/creations.rs`.
+/// Writes a room's join policy, unless it is known to have that value already. This also updates the
+/// record of which creation of the room is private: see `state/creations.rs`.
 pub(super) fn write_join_policy(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -191,6 +191,9 @@ pub(super) fn write_join_policy(
         // The record alone makes the room private, so the request must not be refused after it.
         context.check_not_superseded(&register.raw())?;
         context.record_private_creation(room)?;
+    } else if join_policy == Door::Open && context.state().has_private_creation(room) {
+        context.check_not_superseded(&register.raw())?;
+        context.reopen_private_creations(room)?;
     }
     write_setting(context, register, Some(join_policy))
 }

@@ -391,6 +391,7 @@ impl Chat {
             // A `Floor` is a retention cutoff: the room's older messages have expired.
             Floor::KIND => {
                 self.on_cutoff(now);
+                self.clear_soon(now, room);
                 self.tails.apply_cutoff(room, self.state.cutoff_ms(room));
                 self.changed(now, room);
                 self.sessions.subscriptions.room_changed(room);

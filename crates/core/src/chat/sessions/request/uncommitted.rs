@@ -8,8 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::chat::access::Removal;
-use crate::chat::registers::values::CreationMark;
 use crate::chat::sessions::auth::nick_claims::UncommittedClaims;
+use crate::store::creations::CreationMark;
 use crate::types::id::{AccountId, RoomId};
 
 /// The room creations, kicks and nickname claims that are on their way to the disk.

@@ -183,8 +183,8 @@ impl Chat {
         // usual, and then a copy that is dated to override that value.
         let key = node.append_kind(now, seen, identity_fields, (kind, bytes.clone()))?;
         let current_write = self.state.latest_write(&register).unwrap_or(key);
-        let copy = node.append_override(now, current_write.hlc, identity, EncodedBody(kind, bytes));
-        self.mark_repetition(node, now, identity.room, copy);
+        self.mark_override(node, now, identity.room, key, current_write.hlc);
+        node.append_override(now, current_write.hlc, identity, EncodedBody(kind, bytes));
         Ok(key)
     }
 

@@ -7,10 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::registers::values::CreationMark;
 use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::request::change_acks;
-use crate::chat::sessions::rooms::creations::append_mark;
+use crate::chat::sessions::rooms::creations::mark_copy;
 use crate::chat::state::{Refusal, ReplicatedState};
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey, write_of};
@@ -125,14 +124,12 @@ impl RequestContext<'_> {
         if let Some(audit) = &carried.audit {
             self.node.append_copy(self.now, audit);
         }
-        let copy = self.node.append_copy(self.now, &event);
 
         // If the original turns out to be void, the copy has to be void too.
         if let Some(creation) = carried.creation {
-            let mark = CreationMark { creation, copy: Some(copy.event()) };
-            append_mark(self.node, self.now, event.room, mark);
+            mark_copy(self.node, self.now, &event, carried.key, creation);
         }
-        Ok(copy)
+        Ok(self.node.append_copy(self.now, &event))
     }
 }
 

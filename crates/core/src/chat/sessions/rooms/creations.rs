@@ -12,9 +12,10 @@ use std::collections::BTreeSet;
 use chatty_protocol::features::fixed_texts::{CLOSED_NAME_CONTESTED, CLOSED_NOW_PRIVATE};
 use chatty_protocol::features::room::policy::{Door, RoomRules};
 
+use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::author::Author;
-use crate::chat::registers::values::{CreationMark, PrivateCreation};
+use crate::chat::registers::values::PrivateCreation;
 use crate::chat::registers::{self, CREATION_MARK, PRIVATE_CREATION};
 use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::delivery::withheld::is_everywhere;
@@ -24,8 +25,9 @@ use crate::chat::state::Refusal;
 use crate::chat::state::creations::voidable_in;
 use crate::node::Node;
 use crate::store::Entry;
+use crate::store::creations::CreationMark;
 use crate::store::register::{Register, RegisterKey};
-use crate::types::event::{Change, Join, Leave};
+use crate::types::event::{Change, EncodedBody, Event, Identity, Join, Leave};
 use crate::types::id::{AccountId, EventId, Mid, Origin, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
 use crate::types::{first_sixteen, to_bytes};
@@ -46,19 +48,42 @@ fn is_contestable(node: &Node, created: Key) -> bool {
         && (!is_everywhere(node, created.event()) || node.broadcast.is_behind_any_server())
 }
 
-/// Appends a mark, and returns its key. Returns `None` if some server is too old for marks.
-pub(crate) fn append_mark(
+/// The change that writes a mark. `cause` is an event for which this run writes no other mark of the
+/// same sort, and makes the mark's register unique.
+fn mark_change(node: &Node, room: RoomId, mark: CreationMark, cause: EventId) -> Change {
+    let hash = first_sixteen(&blake3::hash(&to_bytes(&(node.own_log(), mark, cause))));
+    registers::creation_mark(room, hash).change(&mark)
+}
+
+/// Appends a change that the server makes by itself, so that it has no author and no request to
+/// recognize. Returns `None` if some server is too old for it.
+pub(crate) fn append_without_author(
     node: &mut Node,
     now: Now,
     room: RoomId,
-    mark: CreationMark,
+    change: &Change,
 ) -> Option<Key> {
-    let hash = first_sixteen(&blake3::hash(&to_bytes(&(node.own_log(), mark))));
-    let change = registers::creation_mark(room, hash).change(&mark);
-
-    // The server writes this by itself, so there is no author, and no request to recognize.
     let identity = (room, AccountId::new(0), Mid::new(0));
-    node.append_change(now, Hlc::default(), identity, &change).ok()
+    node.append_change(now, Hlc::default(), identity, change).ok()
+}
+
+/// Appends the mark for a copy of the event `original`. The copy must be appended next.
+pub(crate) fn mark_copy(node: &mut Node, now: Now, copy: &Event, original: Key, creation: Origin) {
+    if node.check_feature(CREATION_MARK).is_err() {
+        return;
+    }
+
+    let mark = CreationMark { creation, is_for_copy: true };
+    let event = Event {
+        // A copy that is newer than the previous one goes to the same log.
+        hlc: Hlc::from_bits(copy.hlc.bits().saturating_sub(1)),
+        actor: AccountId::new(0),
+        mid: Mid::new(0),
+        kind: Change::KIND,
+        body: mark_change(node, copy.room, mark, original.event()).encode(),
+        ..*copy
+    };
+    node.append_copy(now, &event);
 }
 
 impl Chat {
@@ -71,9 +96,28 @@ impl Chat {
     }
 
     /// Whether this server's writes to a room have so far been made under a void creation.
-    fn is_own_creation_void(&self, node: &Node, room: RoomId) -> bool {
+    pub(crate) fn is_own_creation_void(&self, node: &Node, room: RoomId) -> bool {
         let own_creation = self.own_creation(node, room);
         own_creation.is_some_and(|creation| self.state.voided_by(room, creation).is_some())
+    }
+
+    /// Whether every server knows of a creation, and so accepts it if it makes the room private.
+    pub(crate) fn is_known_everywhere(&self, node: &Node, room: RoomId, creation: Origin) -> bool {
+        let created = self.state.written_by(&RegisterKey::Room(room));
+        let marks = self.state.creation_marks(room);
+        let own_marks =
+            marks.iter().filter(|(_, mark)| mark.creation == creation && !mark.is_for_copy);
+
+        let evidence = created.filter(|created| created.origin == creation).into_iter();
+        evidence.chain(own_marks.map(|(key, _)| *key)).any(|key| is_everywhere(node, key.event()))
+    }
+
+    /// Whether a creation that is not void here may be voided by a record that has not arrived.
+    pub(crate) fn may_become_void(&self, node: &Node, room: RoomId, creation: Origin) -> bool {
+        let is_decided = self.state.has_private_creation(room) || self.state.is_settled(room);
+        let may_lack_record = !self.is_known_everywhere(node, room, creation)
+            || node.broadcast.is_behind_any_server();
+        !is_decided && may_lack_record
     }
 
     /// Appends the mark that has to precede a write to this register, if it needs one.
@@ -95,32 +139,46 @@ impl Chat {
             return;
         }
 
-        let needs_mark = if self.state.has_private_creation(room) {
-            self.is_own_creation_void(node, room)
-        } else {
-            // A room that is private without a record, as an older version left it, stays unmarked.
-            // So none of its members can become void.
-            RoomRules::of(&self.state, room).door == Door::Open
-                && self.own_creation(node, room).is_none()
-                && is_contestable(node, created)
-        };
+        // A room that is private without a record, as an older version left it, stays unmarked. So
+        // none of its members can become void. A record may still be withdrawn.
+        let can_become_void = self.state.has_private_creation(room)
+            || RoomRules::of(&self.state, room).door == Door::Open;
+        let needs_first_mark = can_become_void
+            && !self.state.is_settled(room)
+            && self.own_creation(node, room).is_none()
+            && is_contestable(node, created);
+
+        let needs_mark = needs_first_mark || self.is_own_creation_void(node, room);
         if needs_mark {
             self.mark_own_log(node, now, room, created.origin);
         }
     }
 
     fn mark_own_log(&mut self, node: &mut Node, now: Now, room: RoomId, creation: Origin) {
-        let mark = CreationMark { creation, copy: None };
-        if append_mark(node, now, room, mark).is_some() {
+        let mark = CreationMark { creation, is_for_copy: false };
+        let log = node.own_log();
+        let last_event = EventId { log, seq: node.broadcast.held_of(log) };
+        let change = mark_change(node, room, mark, last_event);
+        if append_without_author(node, now, room, &change).is_some() {
             self.sessions.uncommitted.marking.insert(room, mark);
         }
     }
 
-    /// Marks an event in an additional log that repeats this server's last write to a room.
-    pub(crate) fn mark_repetition(&self, node: &mut Node, now: Now, room: RoomId, copy: EventId) {
-        if let Some(creation) = self.own_creation(node, room) {
-            append_mark(node, now, room, CreationMark { creation, copy: Some(copy) });
-        }
+    /// Appends the mark for an override that repeats this server's write `original`. The override
+    /// must be appended next, with the same `winner`.
+    pub(crate) fn mark_override(
+        &self,
+        node: &mut Node,
+        now: Now,
+        room: RoomId,
+        original: Key,
+        winner: Hlc,
+    ) {
+        let Some(creation) = self.own_creation(node, room) else { return };
+        let mark = CreationMark { creation, is_for_copy: true };
+        let change = mark_change(node, room, mark, original.event());
+        let identity = Identity { room, account: AccountId::new(0), mid: Mid::new(0) };
+        node.append_override(now, winner, identity, EncodedBody(Change::KIND, change.encode()));
     }
 
     /// The members of an event's room, if the event is void or may change which writes are. Call
@@ -128,11 +186,8 @@ impl Chat {
     pub(crate) fn before_voiding(&self, entry: &Entry) -> Option<BTreeSet<AccountId>> {
         let event = &entry.event;
         let feature = (event.kind == Change::KIND).then(|| Change::feature_of(&event.body));
-        let may_void = match feature {
-            Some(PRIVATE_CREATION) => true,
-            Some(CREATION_MARK) => self.state.has_private_creation(event.room),
-            _ => self.state.is_void_write(entry.log, event),
-        };
+        let may_void =
+            feature == Some(PRIVATE_CREATION) || self.state.is_void_write(entry.log, event);
         may_void.then(|| self.state.members(event.room).collect())
     }
 
@@ -205,6 +260,29 @@ impl RequestContext<'_> {
         Ok(())
     }
 
+    /// Whether this server's last write to a room may still turn out to be void.
+    pub(crate) fn may_write_become_void(&self, room: RoomId) -> bool {
+        let creation = self.chat.own_creation(self.node, room);
+        creation.is_some_and(|creation| self.chat.may_become_void(self.node, room, creation))
+    }
+
+    /// Updates the records of a room that is about to be made public. If no competing creation is
+    /// known, they are withdrawn, so that the room meets one as the public room that it is.
+    pub(crate) fn reopen_private_creations(&mut self, room: RoomId) -> Result<(), Refusal> {
+        let state = &self.chat.state;
+        let must_stand = state.knows_competing_creation(room) || bug!(ReopenedStaysAccepted);
+        let records: Vec<_> =
+            state.private_creations(room).filter(|(_, record)| !record.value.is_reopened).collect();
+
+        for (log, record) in records {
+            let reopened =
+                must_stand.then_some(PrivateCreation { is_reopened: true, ..record.value });
+            let author = Author::without_session(self.account());
+            self.change_as(author, registers::private_creation(room, log), &reopened)?;
+        }
+        Ok(())
+    }
+
     /// Records which creation of a room is about to be made private. Does nothing if that is on
     /// record already, or if no other creation can compete with it.
     pub(crate) fn record_private_creation(&mut self, room: RoomId) -> Result<(), Refusal> {
@@ -222,16 +300,21 @@ impl RequestContext<'_> {
 
         // The requester has seen the members of the creations that are merged here. A copy of a ban
         // that a client has brought shows nothing of its creation.
-        let merged = marks.iter().filter(|mark| mark.value.copy.is_none());
-        let mut accepted: BTreeSet<Origin> = merged.map(|mark| mark.value.creation).collect();
+        let merged = marks.iter().filter(|(_, mark)| !mark.is_for_copy);
+        let mut accepted: BTreeSet<Origin> = merged.map(|(_, mark)| mark.creation).collect();
         accepted.insert(key.origin);
         accepted.extend(self.chat.own_creation(self.node, room));
-        let record =
-            PrivateCreation { created: *key, creator: *founder, name: name.clone(), accepted };
+        let record = PrivateCreation {
+            created: *key,
+            creator: *founder,
+            name: name.clone(),
+            accepted,
+            is_reopened: false,
+        };
 
         // Only the join policy carries the request's ID, by which a retry is recognized.
         let author = Author::without_session(self.account());
         let register = registers::private_creation(room, self.node.own_log().origin.bits());
-        self.change_as(author, register, &record).map(drop)
+        self.change_as(author, register, &Some(record)).map(drop)
     }
 }

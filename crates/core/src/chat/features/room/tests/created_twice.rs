@@ -8,17 +8,17 @@ use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::room::add::AddMember;
 use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::naming::{DeleteRoom, MakeRoom, RenameRoom};
-use crate::chat::features::room::policy::{Door, RoomRules, SetRoom};
+use crate::chat::features::room::policy::{Door, RoomRules, SetRoom, Writers};
 use crate::chat::features::room::webhooks::{CreateWebhook, CreatedWebhook, PostWebhook};
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Open, Role, Topic};
-use crate::chat::registers::CREATION_MARK;
+use crate::chat::features::{Keep, Open, Role, Topic};
+use crate::chat::registers::{self, CREATION_MARK};
 use crate::chat::state::ReplicatedState;
 use crate::chat::tests::cluster::{Cluster, User, updates_of};
 use crate::chat::tests::transcript::show;
 use crate::chat::tests::world::room;
 use crate::io::Input;
-use crate::types::event::Rank;
+use crate::types::event::{Rank, Retention};
 use crate::types::id::{RoomId, ServerName};
 use crate::wire::frame::SERVER_MINOR;
 use crate::wire::session::Mode;
@@ -27,6 +27,8 @@ const NAME: &str = "payroll";
 const SECRET: &str = "everyone gets a raise";
 /// The minor version of the servers of 0.5.0.
 const RELEASED_MINOR: u16 = 7;
+/// The server of [`Cluster::with_site`] that is at the site.
+const SITE: usize = 3;
 
 fn payroll() -> RoomId {
     RoomId::public(NAME)
@@ -55,6 +57,27 @@ fn add(user: &User) -> AddMember {
 fn ban(user: &User) -> Ban {
     let sentence = BanAction::Banned { for_ms: 0, reason: "mine".into() };
     Ban { room: payroll(), whom: UserRef::Account(user.account), sentence }
+}
+
+fn set_topic(cluster: &mut Cluster, user: &User, text: &str) {
+    cluster.request(user, |request, _| {
+        Topic { request, room: NAME.into(), text: Some(text.into()) }.into()
+    });
+}
+
+/// Has every server erase what it can, as a purge does.
+fn erase(cluster: &mut Cluster) {
+    let now = cluster.servers.now;
+    for replica in cluster.servers.replicas.iter_mut().flatten() {
+        replica.apply_retention(now);
+    }
+    cluster.pass(4000);
+
+    let now = cluster.servers.now;
+    for replica in cluster.servers.replicas.iter_mut().flatten() {
+        replica.erase_now(now);
+    }
+    cluster.pass(3000);
 }
 
 /// Checks the room's members. The first of them is its founder, and no other has a role.
@@ -298,4 +321,194 @@ fn private_room_of_the_previous_release_keeps_its_members() {
     }
     cluster.heal();
     assert_members(&cluster.converged(), &[&ann, &bob, &eve]);
+}
+
+#[test]
+fn private_sides_values_stand_although_the_other_side_wrote_later() {
+    for is_eve_first in [true, false] {
+        let Partition { mut cluster, ann, bob, eve, fred } =
+            Partition::with_two_rooms(is_eve_first);
+        let set_writers =
+            |writers| SetRoom { writers: Some(writers), door: None, ..set_policy(Door::Open) };
+        cluster.succeeds(&ann, &add(&bob));
+        cluster.succeeds(&ann, &ban(&fred));
+        cluster.succeeds(&ann, &set_writers(Writers::Ops));
+        set_topic(&mut cluster, &ann, "first draft");
+        set_topic(&mut cluster, &ann, "salaries");
+        let ban_register = registers::ban(payroll(), fred.account).raw();
+        let at_ann = cluster.servers.replicas[0].as_ref().unwrap().replicated_state();
+        let anns_ban = at_ann.written_by(&ban_register);
+
+        let bob_away = cluster.second_device(2, &bob);
+        joins(&mut cluster, &bob_away);
+        cluster.succeeds(&eve, &ban(&fred));
+        cluster.succeeds(&eve, &set_writers(Writers::Members));
+        set_topic(&mut cluster, &eve, "mine");
+        cluster.heal();
+        erase(&mut cluster);
+
+        let state = cluster.converged();
+        assert_members(&state, &[&ann, &bob]);
+        assert_eq!(state.written_by(&ban_register), anns_ban);
+        assert_eq!(RoomRules::of(&state, payroll()).writers, Writers::Ops);
+        assert_eq!(state.topic(payroll()), "salaries");
+        assert!(!cluster.is_stored("first draft"));
+
+        cluster.succeeds(&ann, &DeleteRoom { room: payroll() });
+        erase(&mut cluster);
+        assert!(!cluster.is_stored("salaries") && !cluster.is_stored(SECRET));
+        assert!(cluster.converged().is_deleted(payroll()));
+    }
+}
+
+#[test]
+fn replaced_topic_is_erased_in_a_room_that_was_created_once() {
+    let (mut cluster, _) = Cluster::new();
+    let ann = cluster.guest(0, "ann");
+    let elsewhere = cluster.second_device(1, &ann);
+    joins(&mut cluster, &ann);
+    cluster.pass(3000);
+
+    // Only the log of the creating server is marked.
+    set_topic(&mut cluster, &elsewhere, "first draft");
+    assert!(cluster.is_stored("first draft"));
+    set_topic(&mut cluster, &ann, "salaries");
+    erase(&mut cluster);
+
+    assert_eq!(cluster.converged().topic(payroll()), "salaries");
+    assert!(!cluster.is_stored("first draft"));
+}
+
+#[test]
+fn stranger_who_made_their_room_private_and_public_again_stays_out() {
+    for is_eve_first in [true, false] {
+        let Partition { mut cluster, ann, eve, fred, .. } = Partition::with_two_rooms(is_eve_first);
+        cluster.succeeds(&eve, &set_policy(Door::Invited));
+        cluster.succeeds(&eve, &add(&fred));
+        cluster.succeeds(&eve, &set_policy(Door::Open));
+        cluster.heal();
+        erase(&mut cluster);
+
+        let state = cluster.converged();
+        assert_members(&state, &[&ann]);
+        assert_eq!(RoomRules::of(&state, payroll()).door, Door::Invited);
+        assert!(cluster.history(&eve, &room(NAME)).ends_with(CLOSED_NAME_CONTESTED));
+    }
+}
+
+#[test]
+fn two_private_rooms_are_opened_only_by_someone_who_knows_of_both() {
+    let Partition { mut cluster, ann, eve, .. } = Partition::with_version(SERVER_MINOR);
+    let ann_away = cluster.second_device(1, &ann);
+    joins(&mut cluster, &eve);
+    joins(&mut cluster, &ann);
+    cluster.servers.unlink(1);
+    cluster.succeeds(&ann, &set_policy(Door::Invited));
+    cluster.succeeds(&eve, &set_policy(Door::Invited));
+    cluster.succeeds(&ann_away, &set_policy(Door::Open));
+
+    cluster.servers.link(0, 1);
+    cluster.heal();
+    assert_eq!(RoomRules::of(&cluster.converged(), payroll()).door, Door::Invited);
+
+    cluster.succeeds(&eve, &set_policy(Door::Open));
+    let state = cluster.converged();
+    assert_eq!(RoomRules::of(&state, payroll()).door, Door::Open);
+    assert_members(&state, &[&eve, &ann]);
+}
+
+/// Ann is at a site that is away, and Eve at the main site, where she can therefore delete a room.
+fn with_site_away() -> (Cluster, User, User) {
+    let (mut cluster, _) = Cluster::with_site();
+    let ann = cluster.guest(SITE, "ann");
+    let eve = cluster.guest(0, "eve");
+    cluster.servers.unlink(SITE);
+    cluster.pass(3000);
+    (cluster, ann, eve)
+}
+
+fn bring_site_back(cluster: &mut Cluster) {
+    (0..SITE).for_each(|server| cluster.servers.link(SITE, server));
+    cluster.pass(3000);
+}
+
+#[test]
+fn private_room_survives_the_strangers_deletion() {
+    for is_eve_first in [true, false] {
+        let (mut cluster, ann, eve) = with_site_away();
+        for creator in if is_eve_first { [&eve, &ann] } else { [&ann, &eve] } {
+            joins(&mut cluster, creator);
+        }
+        cluster.succeeds(&ann, &set_policy(Door::Invited));
+        cluster.send(&ann, &room(NAME), SECRET);
+        cluster.succeeds(&eve, &DeleteRoom { room: payroll() });
+        erase(&mut cluster);
+        bring_site_back(&mut cluster);
+        erase(&mut cluster);
+
+        let state = cluster.converged();
+        assert_members(&state, &[&ann]);
+        assert_eq!(state.find(NAME), Some(payroll()));
+        assert!(cluster.history(&ann, &room(NAME)).contains(SECRET));
+    }
+}
+
+#[test]
+fn deleted_room_is_hidden_at_once_and_erased_when_the_site_is_back() {
+    let (mut cluster, _, eve) = with_site_away();
+    joins(&mut cluster, &eve);
+    cluster.send(&eve, &room(NAME), SECRET);
+    set_topic(&mut cluster, &eve, "salaries");
+    cluster.succeeds(&eve, &DeleteRoom { room: payroll() });
+    erase(&mut cluster);
+
+    assert!(!cluster.history(&eve, &room(NAME)).contains(SECRET));
+    assert!(cluster.servers.replicas[0].as_ref().unwrap().has_delayed_deletions());
+
+    bring_site_back(&mut cluster);
+    cluster.pass(8000);
+    assert!(!cluster.is_stored(SECRET) && !cluster.is_stored("salaries"));
+    assert!(cluster.converged().is_deleted(payroll()));
+}
+
+#[test]
+fn strangers_retention_limit_erases_nothing_in_the_private_room() {
+    let Partition { mut cluster, ann, eve, .. } = Partition::with_version(SERVER_MINOR);
+
+    // Only a majority sets cutoffs, so this time the stranger is on that side.
+    let (stranger, founder) = (ann, eve);
+    joins(&mut cluster, &founder);
+    cluster.succeeds(&founder, &set_policy(Door::Invited));
+    cluster.send(&founder, &room(NAME), SECRET);
+
+    joins(&mut cluster, &stranger);
+    let keep = Retention { age_ms: 0, messages: 1 };
+    cluster.request(&stranger, |request, _| Keep { request, room: NAME.into(), keep }.into());
+    for text in ["one", "two", "three"] {
+        cluster.send(&stranger, &room(NAME), text);
+    }
+    cluster.pass(5000);
+    erase(&mut cluster);
+    cluster.heal();
+    erase(&mut cluster);
+
+    assert_eq!(cluster.converged().retention(payroll()), None);
+    assert!(cluster.history(&founder, &room(NAME)).contains(SECRET));
+}
+
+#[test]
+fn stranger_who_created_the_room_without_joining_is_told_why() {
+    for is_eve_first in [true, false] {
+        let Partition { mut cluster, ann, eve, .. } = Partition::with_version(SERVER_MINOR);
+        for creator in if is_eve_first { [&eve, &ann] } else { [&ann, &eve] } {
+            cluster.succeeds(creator, &MakeRoom { name: NAME.into() });
+        }
+        cluster.succeeds(&ann, &set_policy(Door::Invited));
+        cluster.heal();
+        erase(&mut cluster);
+
+        assert_members(&cluster.converged(), &[&ann]);
+        assert!(join(&mut cluster, &eve).ends_with(CLOSED_NAME_CONTESTED));
+        assert!(cluster.history(&eve, &room(NAME)).ends_with(CLOSED_NAME_CONTESTED));
+    }
 }
