@@ -177,6 +177,20 @@ fn new_private_room_is_closed_to_outsiders_from_the_start() {
 }
 
 #[test]
+fn new_says_that_a_room_already_exists() {
+    let cluster = TestCluster::up(1);
+    let [ann, eve] = ["ann", "eve"].map(|nick| cluster.user(nick));
+    for command in [&["new", "tea"][..], &["new", "payroll", "--private"][..]] {
+        for is_repeated in [false, true] {
+            let ran = ann.run(command);
+            assert!(ran.status.success(), "{ran:?}");
+            assert_eq!(ran.errors.contains("already exists"), is_repeated, "{ran:?}");
+        }
+        assert!(eve.refused(command).contains("already exists"));
+    }
+}
+
+#[test]
 fn outsider_cannot_capture_private_room_via_former_name() {
     let cluster = TestCluster::up(1);
     let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.user(nick));

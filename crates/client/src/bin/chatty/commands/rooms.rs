@@ -13,10 +13,17 @@ use crate::Trouble;
 use crate::args::Answers;
 use crate::commands::run::{CommandContext, require_room};
 use crate::output::json::DoneObject;
+use crate::output::printer;
 
 /// Runs `new`, which creates a room.
 pub async fn create(context: &CommandContext, room: &str, is_private: bool) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
+
+    // A server doesn't refuse a founder who creates their room again, because that may be a retry.
+    // The lookup also finds a room by a former name, which is free to take.
+    let found = chat.find_room(room).await;
+    let is_existing = matches!(&found, Ok(Some(current)) if fold(current) == fold(room));
+
     let room = &if is_private {
         // The room gets a suffix if another one has taken the name at the same moment.
         chat.group(Some(room), &[]).await?
@@ -26,6 +33,10 @@ pub async fn create(context: &CommandContext, room: &str, is_private: bool) -> R
     };
 
     let object = DoneObject { kind: "made", room: Some(room.as_str()), ..Default::default() };
+    if is_existing {
+        printer::note(&format!("{room} already exists, so nothing was created"));
+        return context.out.print_json(&object);
+    }
     context.out.print(&object, |_| format!("created {}", sanitize::one_line(room)))
 }
 

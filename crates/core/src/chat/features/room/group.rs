@@ -18,6 +18,7 @@ use std::collections::BTreeSet;
 
 pub use chatty_protocol::features::room::group::{CreateGroup, GROUP_MAX, GroupMembers};
 
+use super::naming::{name_taken, room_named};
 use super::policy;
 use super::policy::{Door, RoomRules};
 use crate::bugs::bug;
@@ -87,9 +88,9 @@ impl FeatureHandler for CreateGroup {
             return Ok(());
         }
 
-        // `named_room` is the ID to which the name resolves now, whether or not that room exists.
+        // `named_room` is the room that has the name, or else an unused ID.
         let (named_room, name) = match &self.name {
-            Some(name) => (context.room_of(name)?, name.clone()),
+            Some(name) => (current_holder(context, name)?, name.clone()),
             None => generate_name(context, &users)?,
         };
         if is_requested_group(context, named_room, &users) {
@@ -135,6 +136,15 @@ fn resolve_members(
     Ok(users)
 }
 
+/// The room that has this name now, or else the ID that a new public room would get. A renamed room
+/// is still found by its former names, but a new room can take them.
+fn current_holder(context: &mut RequestContext<'_>, name: &str) -> Result<RoomId, Refusal> {
+    let found = context.room_of(name)?;
+    let is_former_name =
+        context.state().name(found).is_some() && room_named(context, name).is_none();
+    Ok(if is_former_name { context.state().next_id_for(name) } else { found })
+}
+
 /// Checks that `name`, which resolves to `named_room`, is free, and that the requester can add all
 /// the users.
 fn check_creatable(
@@ -144,10 +154,7 @@ fn check_creatable(
     users: &[AccountId],
 ) -> Result<(), Refusal> {
     if !context.is_free(named_room) {
-        // The requester may not be allowed to know of that room, so reveal nothing more.
-        let reason =
-            text!("group-name-unavailable", "{name} can't be created; choose another name", name);
-        return Err((ErrorReason::NameTaken, reason));
+        return Err(name_taken(name));
     }
 
     for &account in users {

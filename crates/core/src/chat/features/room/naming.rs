@@ -34,7 +34,7 @@ use crate::wire::session::{ErrorReason, validate_room};
 pub(crate) use crate::chat::state::rules::{is_name, name_subkey};
 
 /// The room that currently has this name, ignoring differences such as case.
-fn room_named(context: &RequestContext<'_>, name: &str) -> Option<RoomId> {
+pub(super) fn room_named(context: &RequestContext<'_>, name: &str) -> Option<RoomId> {
     let state = context.state();
     let room = state.find(name)?;
     // A renamed room is also found by its former names.
@@ -60,7 +60,7 @@ fn name_count(context: &RequestContext<'_>, room: RoomId) -> usize {
     context.state().features(ROOM, room).filter(|(subkey, ..)| is_name(*subkey)).count()
 }
 
-fn name_taken(name: &str) -> Refusal {
+pub(super) fn name_taken(name: &str) -> Refusal {
     (
         ErrorReason::NameTaken,
         text!("room-exists", "a room named {name} already exists; choose another name", name),

@@ -388,6 +388,6 @@ fn existing_group_is_reused_only_with_same_members() {
     };
     assert_eq!([group("den", "bob"), group("den", "bob")], ["open den: "; 2]);
     let taken = ["den", "tea"]
-        .map(|name| format!("Conflict: {name} can't be created; choose another name"));
+        .map(|name| format!("Conflict: a room named {name} already exists; choose another name"));
     assert_eq!([group("den", "eve"), group("tea", "bob")], taken);
 }

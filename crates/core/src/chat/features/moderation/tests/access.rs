@@ -420,7 +420,7 @@ fn group_is_created_in_one_step_and_idempotently() {
     );
     let taken = CreateGroup { name: Some("ann-bob".into()), people: vec![whom("ann")] };
     let refused = execute(&mut world, eve, &taken);
-    assert_eq!(refused, "Conflict: ann-bob can't be created; choose another name");
+    assert_eq!(refused, "Conflict: a room named ann-bob already exists; choose another name");
     assert_eq!(world.transcript(eve), NOTHING);
 }
 

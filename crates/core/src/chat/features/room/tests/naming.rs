@@ -676,6 +676,28 @@ fn the_name_of_a_deleted_private_room_is_reused_only_by_a_member_and_on_purpose(
     assert_eq!(sends(&mut world, ann, "tea"), "replicated on 1");
 }
 
+fn private_room(name: &str) -> CreateGroup {
+    CreateGroup { name: Some(name.into()), people: Vec::new() }
+}
+
+#[test]
+fn a_new_private_room_can_take_the_former_name_of_any_room() {
+    let (mut world, ann, _) = tea(1);
+    let with_bob = group(Some("den"), "bob", &world);
+    assert_eq!(outcome_of(&mut world, ann, &with_bob), "open den: ");
+    assert_eq!(outcome_of(&mut world, ann, &private_room("cup")), "open cup: ");
+
+    for name in ["tea", "den", "cup"] {
+        let old = world.replica.replicated_state().find(name).unwrap();
+        let renaming = RenameRoom { room: old, name: format!("{name}-old") };
+        assert_eq!(outcome_of(&mut world, ann, &renaming), "done");
+
+        assert_eq!(outcome_of(&mut world, ann, &private_room(name)), format!("open {name}: "));
+        let new = world.replica.replicated_state().find(name).unwrap();
+        assert!(new != old && new.is_group(), "{name}");
+    }
+}
+
 #[test]
 fn a_group_without_a_name_skips_names_that_are_reserved() {
     let (mut world, ann, _) = tea(1);
