@@ -121,7 +121,12 @@ impl ReplicatedState {
             // From here on, `name` is the name that the refusal suggests.
             let Some(name) = self.unambiguous_name(room, name) else { continue };
             reason = if room == private_room {
-                text!("room-ambiguous-private", "{reason}; use {name} for that room", reason, name)
+                text!(
+                    "room-ambiguous-private",
+                    "{reason}; use {name} for your private room",
+                    reason,
+                    name
+                )
             } else {
                 text!(
                     "room-ambiguous-other",

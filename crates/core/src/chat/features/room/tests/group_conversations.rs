@@ -124,7 +124,7 @@ fn name_that_lost_after_a_partition_creates_no_public_room() {
     let lost = cluster.converse(&[&cid, &bob, &ann]);
     cluster.heal();
     let response = cluster.send(&cid, &room(&lost), "private");
-    assert!(response.contains(&format!("use {name} for that room")), "{response}");
+    assert!(response.contains(&format!("use {name} for your private room")), "{response}");
     assert_eq!(cluster.converged().find(&lost), None);
 }
 

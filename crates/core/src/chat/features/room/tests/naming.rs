@@ -722,8 +722,8 @@ fn a_name_that_an_outsider_took_before_the_room_became_private_is_ambiguous_for_
 
     let other = format!("tea~{:06x}", RoomId::public("tea").successor().bits() >> 104);
     let ambiguous = format!(
-        "Conflict: tea is ambiguous: a private room you have been in has or had that name; use soup for that \
-         room; use {other} for the other room"
+        "Conflict: tea is ambiguous: a private room you have been in has or had that name; use soup for your \
+         private room; use {other} for the other room"
     );
     assert_eq!(sends(&mut world, ann, "tea"), ambiguous);
     assert_eq!(joins(&mut world, ann, "tea"), ambiguous);
