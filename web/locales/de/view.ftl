@@ -287,6 +287,7 @@ view-recreate-hint = Du kannst einen neuen Raum mit diesem Namen erstellen.
 view-you-were-banned = { $by } hat dich aus { $name } gebannt
 view-you-were-removed = { $by } hat dich aus { $name } entfernt
 view-left-elsewhere = Du hast den Raum auf einem anderen Gerät verlassen
+view-no-longer-in-room = Du bist nicht mehr in diesem Raum
 view-closed = { $cause }.
 view-closed-with-advice = { $cause }. { $advice }
 view-rejoin-hint = Über die Raumliste kannst du wieder beitreten.

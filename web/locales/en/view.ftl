@@ -296,6 +296,7 @@ view-recreate-hint = You can create a new room with that name.
 view-you-were-banned = { $by } banned you from { $name }
 view-you-were-removed = { $by } removed you from { $name }
 view-left-elsewhere = You left on another device
+view-no-longer-in-room = You are no longer in this room
 view-closed = { $cause }.
 view-closed-with-advice = { $cause }. { $advice }
 view-rejoin-hint = You can rejoin it from the list of rooms.

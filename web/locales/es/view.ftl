@@ -294,6 +294,7 @@ view-recreate-hint = Puedes crear otra sala con ese nombre.
 view-you-were-banned = { $by } te vetó en { $name }
 view-you-were-removed = { $by } te expulsó de { $name }
 view-left-elsewhere = Saliste desde otro dispositivo
+view-no-longer-in-room = Ya no estás en esta sala
 view-closed = { $cause }.
 view-closed-with-advice = { $cause }. { $advice }
 view-rejoin-hint = Puedes volver a unirte desde la lista de salas.

@@ -303,6 +303,7 @@ view-recreate-hint = Vous pouvez créer un nouveau salon de ce nom.
 view-you-were-banned = { $by } a banni votre compte de { $name }
 view-you-were-removed = { $by } a exclu votre compte de { $name }
 view-left-elsewhere = Vous avez quitté le salon sur un autre appareil
+view-no-longer-in-room = Vous n’êtes plus dans ce salon
 view-closed = { $cause }.
 view-closed-with-advice = { $cause }. { $advice }
 view-rejoin-hint = Vous pouvez y revenir depuis la liste des salons.

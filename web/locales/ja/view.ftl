@@ -270,6 +270,7 @@ view-recreate-hint = 同じ名前で新しいルームを作成できます。
 view-you-were-banned = { $by }さんがあなたを { $name } で参加禁止にしました
 view-you-were-removed = { $by }さんがあなたを { $name } から退出させました
 view-left-elsewhere = 別のデバイスで退出しました
+view-no-longer-in-room = このルームにはもう参加していません
 view-closed = { $cause }。
 view-closed-with-advice = { $cause }。{ $advice }
 view-rejoin-hint = ルーム一覧から再参加できます。

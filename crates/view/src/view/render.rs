@@ -39,6 +39,7 @@ use crate::model::{
 };
 use crate::quotations::Sources;
 use crate::text::{MentionMatcher, Span, mentions_me, spans};
+use crate::tr;
 use crate::translation::translate;
 use crate::view::View;
 
@@ -419,6 +420,10 @@ impl View {
         }
         if self.rooms.is_archived(conv) {
             return Some(translate(&archived_reason()));
+        }
+        // A note in the timeline has the cause, which can be too long for the composer.
+        if self.conversations.removal_reason(conv).is_some() {
+            return Some(tr!("view-no-longer-in-room", "You are no longer in this room"));
         }
 
         // `waiting_reason` applies if the other user of an imported conversation hasn't joined yet.

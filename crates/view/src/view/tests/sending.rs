@@ -378,5 +378,7 @@ fn joining_is_suggested_only_where_it_would_work() {
         }
         front_end.item(Item::RoomClosed(RoomClosed { room, name, why: reason.clone() }));
         assert_eq!(front_end.entries().last().unwrap().0, expected);
+        let placeholder = front_end.screen().active.unwrap().read_only_reason;
+        assert_eq!(placeholder.as_deref(), Some("You are no longer in this room"));
     }
 }
