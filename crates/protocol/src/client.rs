@@ -179,6 +179,8 @@ pub struct Client {
     requests: PendingRequests,
     /// Those of `requests` that look up the recipient of a direct message, each with its nickname.
     lookups: BTreeMap<RequestId, String>,
+    /// The users that recent lookups have found.
+    recipients: recipients::Recipients,
     /// The answered requests, such as edits, whose effect is not replicated yet.
     changes: UnreplicatedChanges,
     /// The messages and changes that servers have accepted from this client.
@@ -255,6 +257,7 @@ impl Client {
             outbox,
             requests: PendingRequests::default(),
             lookups: BTreeMap::new(),
+            recipients: recipients::Recipients::default(),
             changes: UnreplicatedChanges::default(),
             own_writes: OwnWrites::default(),
             expected_writes: OwnWrites::default(),

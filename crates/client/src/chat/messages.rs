@@ -53,6 +53,14 @@ pub struct DetailedHistory {
 }
 
 impl Chat {
+    /// Makes all direct messages to a nickname go to the user who gets the first one, even if the
+    /// nickname changes hands during the session.
+    #[doc(hidden)]
+    pub async fn keep_recipients(&self) {
+        // If the session has ended, the next message fails and says why.
+        let _ = self.calls.send(Call::KeepRecipients).await;
+    }
+
     /// Joins a room as a member, and starts receiving its messages. The result includes the room's
     /// newest entries. `last` is how many, up to one page.
     ///

@@ -72,6 +72,8 @@ pub(super) enum Call {
     /// Reports that the password has changed. Older tokens are then invalid, so the new token is
     /// saved in all of the account's files.
     Renewed,
+    /// Makes each nickname stand for the first user that it leads to.
+    KeepRecipients,
     /// Asks for the cluster time, in Unix milliseconds.
     Clock(oneshot::Sender<u64>),
     /// Waits until the session's changes, such as bans, are all replicated or one is overdue. The
@@ -304,6 +306,7 @@ impl Task {
                 self.save_account();
                 self.account.renew_copies();
             }
+            Call::KeepRecipients => self.driver.with(|client, _now| client.keep_recipients()),
             Call::Clock(reply) => self.driver.with(|client, now| {
                 // The caller may have given up.
                 let _ = reply.send(client.clock_ms(now));

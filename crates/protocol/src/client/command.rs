@@ -169,6 +169,7 @@ impl Client {
             self.hold_reported = false;
         }
 
+        self.recipients.readdress(now, &mut to);
         let room = match &mut to {
             Target::Room(name) => self.rooms.resolve(name),
             Target::Nick(_) | Target::Account(_) => None,

@@ -82,7 +82,7 @@ impl Client {
     fn requeue_for_next_server(&mut self) {
         self.outbox.lost();
         self.requests.lost();
-        self.lookups.clear();
+        self.abandon_lookups();
         self.rereads.lost();
     }
 

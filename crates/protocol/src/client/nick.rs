@@ -56,9 +56,14 @@ impl Client {
     /// If `event` is the newest name change of this account, asks for that name from now on.
     /// Another session may have made the change, and this client's next attach must not undo it.
     pub(super) fn note_name(&mut self, event: &Event, key: Key) {
-        if event.kind != super::rooms::KIND_NICK || Some(event.actor) != self.account {
+        if event.kind != super::rooms::KIND_NICK {
             return;
         }
+        self.recipients.on_renamed(event.actor);
+        if Some(event.actor) != self.account {
+            return;
+        }
+
         if let Some(Body::Nick(body)) = event.body()
             && self.named_at.is_none_or(|newest_change| newest_change < key)
         {

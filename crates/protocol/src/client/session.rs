@@ -340,7 +340,7 @@ impl Client {
                 self.answer_part(list.request, list.more, Answer::Rooms(list));
             }
             Item::Participants(users) if self.lookups.contains_key(&users.request) => {
-                self.on_recipient_found(&users);
+                self.on_recipient_found(now, &users);
             }
             Item::Participants(users) => {
                 self.answer_part(users.request, users.more, Answer::Who(users));

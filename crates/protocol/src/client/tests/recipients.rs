@@ -22,10 +22,14 @@ fn attached_to_modern(journal: Option<Journal>) -> (Client, Conn) {
 }
 
 fn send_direct(client: &mut Client, ticket: u64, nick: &str) {
+    send_direct_at(client, 1, ticket, nick);
+}
+
+fn send_direct_at(client: &mut Client, ms: u64, ticket: u64, nick: &str) {
     let ticket = Ticket(ticket);
     let to = Target::Nick(nick.into());
     let send = Command::Send { ticket, to, text: "psst".into(), level: Level::Stored };
-    client.handle(at(1), Input::Command(send));
+    client.handle(at(ms), Input::Command(send));
 }
 
 /// The ID of the only request besides an attach, which must look up this nickname.
@@ -128,4 +132,45 @@ fn detach_sends_to_the_nickname_only_if_nothing_can_resend_the_message() {
         assert_eq!(client.is_unsent(Ticket(1)), expected.is_empty());
         assert_eq!(targets(&mut client), expected);
     }
+}
+
+/// A client that has sent one message to Bob, whom it found at 2 ms.
+fn after_message_to_bob() -> (Client, Conn) {
+    let (mut client, conn) = attached_to_modern(None);
+    send_direct(&mut client, 1, "bob");
+    let lookup = lookup_of(&mut client, "bob");
+    client.handle(at(2), Input::Item(conn, found_bob(lookup)));
+    drain(&mut client);
+    (client, conn)
+}
+
+#[test]
+fn recipient_is_looked_up_at_most_once_a_second() {
+    let (mut client, _) = after_message_to_bob();
+    send_direct_at(&mut client, 900, 2, "bob");
+    assert_eq!(targets(&mut client), [Target::Account(BOB)]);
+
+    send_direct_at(&mut client, 1100, 3, "bob");
+    lookup_of(&mut client, "bob");
+}
+
+#[test]
+fn conversation_stays_with_its_user_after_a_failover() {
+    let (mut client, conn) = after_message_to_bob();
+    send_direct_at(&mut client, 1100, 2, "bob");
+    lookup_of(&mut client, "bob");
+
+    client.handle(at(1200), Input::Disconnected(conn, "gone".into()));
+    let (conn, _) = dialed(&mut client);
+    accept(&mut client, 1200, conn, modern("s2"));
+    send_direct_at(&mut client, 2500, 3, "bob");
+    assert_eq!(targets(&mut client), vec![Target::Account(BOB); 3]);
+}
+
+#[test]
+fn kept_recipient_is_never_looked_up_again() {
+    let (mut client, _) = after_message_to_bob();
+    client.keep_recipients();
+    send_direct_at(&mut client, 3_600_000, 2, "bob");
+    assert_eq!(targets(&mut client), [Target::Account(BOB)]);
 }

@@ -608,6 +608,7 @@ pub async fn stdin(
     let (chat, mut events) = start_session(context).await?;
     let extras = resolve_extras(&chat, &to, extras).await;
     let extras = extras.inspect_err(|_| printer::note_ready_events(&mut events))?;
+    chat.keep_recipients().await;
     tokio::spawn(warn_if_room_is_new(chat.clone(), to.clone()));
 
     let (line_sender, mut input) = mpsc::channel(INPUT_CHANNEL_CAPACITY);
