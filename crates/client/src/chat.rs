@@ -52,7 +52,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use chatty_protocol::client::{
-    Answer, ClientRequest, DRAFTS_MAX, Failure, Journal, LostWhy, Refusals, Ticket, WINDOW_MAX,
+    Answer, ClientRequest, DRAFTS_MAX, Failure, Journal, LostWhy, PrivateNames, Refusals, Ticket,
+    WINDOW_MAX,
 };
 use chatty_protocol::features::Feature;
 use chatty_protocol::features::account::approval::AwaitApproval;
@@ -320,10 +321,13 @@ impl Chat {
             .with_learned_servers(learned)
             .with_identity(account.file());
 
-        if !sign_in.ignores_stored_account() {
+        if sign_in.ignores_stored_account() {
+            account.private_names = PrivateNames::default();
+        } else {
             let earlier_writes = std::mem::take(&mut account.earlier_writes);
             driver.with(|client, _now| client.expect_writes(earlier_writes));
         }
+        driver.with(|client, _now| client.protect_private_names(account.private_names.clone()));
 
         // The account's other programs may have left restrictions that are not replicated yet. This
         // session takes them along to its server. Their journal has no messages, hence no tickets.

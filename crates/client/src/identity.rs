@@ -21,7 +21,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use chatty_protocol::client::OwnWrites;
+use chatty_protocol::client::{OwnWrites, PrivateNames};
 use chatty_protocol::id::AccountId;
 use chatty_protocol::time::Key;
 use chatty_protocol::token::Token;
@@ -31,7 +31,7 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::Cluster;
 use crate::private_files;
 
-/// An upper bound on the size of an account's file.
+/// An upper bound on the size of a new account's file.
 const ACCOUNT_BYTES_MAX: usize = 4096;
 /// How often a process checks whether another one has finished creating the account.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -69,12 +69,20 @@ pub struct Kept {
     /// The keys of the latest writes by the programs that use this file. See [`OwnWrites`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     writes: Vec<String>,
+    /// The private rooms that those programs have used.
+    #[serde(default, skip_serializing_if = "PrivateNames::is_empty")]
+    pub(crate) private_names: PrivateNames,
 }
 
 impl Kept {
     /// Creates a record from an account and its token.
     pub fn new(account: AccountId, token: &[u8]) -> Self {
-        Self { account, token: hex::encode(token), writes: Vec::new() }
+        Self {
+            account,
+            token: hex::encode(token),
+            writes: Vec::new(),
+            private_names: PrivateNames::default(),
+        }
     }
 
     /// Parses an account's file. Returns `None` if it is invalid.

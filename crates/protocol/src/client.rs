@@ -35,10 +35,12 @@ mod login;
 mod majority;
 mod message_updates;
 mod room_ref;
+mod name_checks;
 mod nick;
 mod rejection;
 mod outbox;
 mod own_writes;
+mod private_names;
 mod reasons;
 mod recipients;
 mod refetch;
@@ -76,6 +78,8 @@ pub use journal::{Journal, JournalRecord, Waiting};
 pub use outbox::{DRAFTS_MAX, WINDOW_MAX};
 #[doc(hidden)]
 pub use own_writes::OwnWrites;
+#[doc(hidden)]
+pub use private_names::PrivateNames;
 pub use reasons::Refusals;
 #[doc(hidden)]
 pub use request::ClientRequest as Ask;
@@ -181,6 +185,8 @@ pub struct Client {
     lookups: BTreeMap<RequestId, String>,
     /// The users that recent lookups have found.
     recipients: recipients::Recipients,
+    /// The names of the account's private rooms, and whether the current server knows them.
+    name_checks: name_checks::NameChecks,
     /// The answered requests, such as edits, whose effect is not replicated yet.
     changes: UnreplicatedChanges,
     /// The messages and changes that servers have accepted from this client.
@@ -258,6 +264,7 @@ impl Client {
             requests: PendingRequests::default(),
             lookups: BTreeMap::new(),
             recipients: recipients::Recipients::default(),
+            name_checks: name_checks::NameChecks::default(),
             changes: UnreplicatedChanges::default(),
             own_writes: OwnWrites::default(),
             expected_writes: OwnWrites::default(),
@@ -591,9 +598,9 @@ impl Client {
             return earliest([search_deadline, session_deadline, session.looks_until]);
         }
 
-        // Messages also wait until it is clear which restrictions a new server has.
-        let outbox_deadline =
-            if self.restrictions.is_arriving() { None } else { self.outbox.next_deadline() };
+        // Messages also wait until it is clear which restrictions and rooms the server has.
+        let is_waiting = self.restrictions.is_arriving() || self.name_checks.is_waiting();
+        let outbox_deadline = if is_waiting { None } else { self.outbox.next_deadline() };
         earliest([
             session_deadline,
             outbox_deadline,

@@ -116,6 +116,10 @@ impl Session {
         &self.client
     }
 
+    pub(crate) fn protect_private_names(&mut self, names: chatty_protocol::client::PrivateNames) {
+        self.client.protect_private_names(names);
+    }
+
     pub(crate) const fn now(&self) -> Time {
         self.now
     }

@@ -364,3 +364,41 @@ fn change_by_a_command_that_then_failed_is_reported_as_missing() {
     assert!(is_warned(&at_s2));
     assert!(is_warned(&at_s2));
 }
+
+#[test]
+fn private_rooms_name_is_refused_at_a_server_that_does_not_know_the_room() {
+    let cluster = TestCluster::up(3);
+    let faults = Faults::prepare(&cluster);
+    let [ann, bob] = ["ann", "bob"].map(|nick| cluster.user(nick).on("s2"));
+    let cut_off = ["ann", "bob"].map(|nick| faults.user(nick).on("s1"));
+    let eve = faults.user("eve").on("s1");
+    for user in [&ann, &bob, &eve] {
+        user.ok(&["join", ROOM]);
+    }
+    ann.ok(&["new", "known", "--private"]);
+    cluster.wait_converged();
+
+    faults.partition(&["s1", "ann", "bob", "eve"], &["s2", "s3"]);
+    ann.ok(&["new", "board", "--private"]);
+    ann.ok(&["add", "board", "bob"]);
+    bob.ok(&["join", "board"]);
+
+    let assert_refused = || {
+        for user in &cut_off {
+            for command in [&["send", "board", "secret"][..], &["join", "board"][..]] {
+                let reason = user.refused(command);
+                assert!(reason.contains("your private room board"), "{command:?}: {reason}");
+            }
+        }
+    };
+    assert_refused();
+    eve.ok(&["send", "board", "public", "--level", "stored"]);
+    assert_refused();
+    let reason = cut_off[0].refused(&["topic", "board", "secret"]);
+    assert!(reason.contains("your private room board"), "{reason}");
+    assert_eq!(eve.history("board"), ["public"]);
+
+    for room in [ROOM, "known", "unrelated"] {
+        cut_off[0].ok(&["send", room, "as usual", "--level", "stored"]);
+    }
+}

@@ -548,4 +548,5 @@ messages-held-back = ein kürzlicher Bann oder eine Zugriffsänderung gilt erst,
 changes-held-back = deine letzten Bearbeitungen, Löschungen und Reaktionen werden erst zugestellt, wenn dein letzter Server zurück ist
 earlier-writes-missing = auf { $server } fehlen einige deiner letzten Nachrichten oder Änderungen; wenn sie nicht ankommen, führe `chatty health` aus
 room-not-known-yet = diesem Server fehlen einige neue Änderungen; wenn du gerade zu { $name } hinzugefügt wurdest, tritt erneut bei, sobald dein letzter Server zurück ist
+private-room-not-here = dieser Server kennt deinen privaten Raum { $name } noch nicht; versuche es später erneut oder nutze einen anderen Server
 message-held-back = ein kürzlicher Bann oder eine Zugriffsänderung gilt auf diesem Server nicht; prüfe, wer das lesen kann, bevor du es erneut sendest

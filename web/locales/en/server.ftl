@@ -598,4 +598,5 @@ messages-held-back = a recent ban or change of access is not in force until your
 changes-held-back = your recent edits, deletions and reactions will only be delivered when your last server is back
 earlier-writes-missing = { $server } is missing some of your recent messages or changes; if they don't arrive, run `chatty health`
 room-not-known-yet = this server lacks some recent changes; if you have just been added to { $name }, join it again when your last server is back
+private-room-not-here = this server has not heard of your private room { $name } yet; try again later, or use another server
 message-held-back = a recent ban or change of access is not in force on this server; check who can read this before you send it again

@@ -572,4 +572,5 @@ messages-held-back = un veto o cambio de acceso reciente no se aplica hasta que 
 changes-held-back = tus ediciones, eliminaciones y reacciones recientes solo se entregarán cuando vuelva tu último servidor
 earlier-writes-missing = a { $server } le faltan algunos de tus mensajes o cambios recientes; si no llegan, ejecuta `chatty health`
 room-not-known-yet = a este servidor le faltan algunos cambios recientes; si te acaban de añadir a { $name }, vuelve a unirte cuando regrese tu último servidor
+private-room-not-here = este servidor aún no conoce tu sala privada { $name }; inténtalo más tarde o usa otro servidor
 message-held-back = un veto o cambio de acceso reciente no se aplica en este servidor; comprueba quién puede leer esto antes de volver a enviarlo

@@ -552,4 +552,5 @@ messages-held-back = un bannissement ou un changement d’accès récent ne s’
 changes-held-back = vos modifications, suppressions et réactions récentes ne seront remises qu’au retour de votre dernier serveur
 earlier-writes-missing = il manque à { $server } certains de vos messages ou changements récents ; s’ils n’arrivent pas, lancez `chatty health`
 room-not-known-yet = il manque des changements récents à ce serveur ; si l’on vient de vous ajouter à { $name }, rejoignez-le de nouveau au retour de votre dernier serveur
+private-room-not-here = ce serveur ne connaît pas encore votre salon privé { $name } ; réessayez plus tard ou utilisez un autre serveur
 message-held-back = un bannissement ou un changement d’accès récent ne s’applique pas sur ce serveur ; vérifiez qui peut lire ceci avant de le renvoyer

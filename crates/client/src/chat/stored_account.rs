@@ -17,7 +17,7 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use chatty_protocol::client::{Client, ClientEvent, Journal, OwnWrites};
+use chatty_protocol::client::{Client, ClientEvent, Journal, OwnWrites, PrivateNames};
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::check_nick;
 
@@ -46,6 +46,10 @@ pub(crate) struct Account {
     pub(crate) earlier_writes: OwnWrites,
     /// The writes of this session that it has saved in the account file.
     saved_writes: OwnWrites,
+    /// The private rooms that the account has used, in this session or an earlier one.
+    pub(crate) private_names: PrivateNames,
+    /// Whether `private_names` has changed since it was read or saved.
+    has_new_names: bool,
     /// The ID of the account that `token` is for. `None` until a new account is first saved.
     pub(crate) id: Option<AccountId>,
     /// The nickname to request from the server on attaching, if any.
@@ -94,6 +98,8 @@ impl Account {
             token: Vec::new(),
             earlier_writes: OwnWrites::default(),
             saved_writes: OwnWrites::default(),
+            private_names: PrivateNames::default(),
+            has_new_names: false,
             id: None,
             requested_nick: Some(nick),
             creation_lock: None,
@@ -115,6 +121,7 @@ impl Account {
             Found::Account(stored) => {
                 account.token = stored.token();
                 account.earlier_writes = stored.writes();
+                account.private_names.clone_from(&stored.private_names);
                 account.id = Some(stored.account);
                 account.restrictions = Some(SharedRestrictions::of(
                     stored.account,
@@ -170,6 +177,12 @@ impl Account {
         self.save_restrictions(client);
 
         let Some(account) = client.account() else { return Ok(None) };
+        if let Some(names) = client.private_names()
+            && *names != self.private_names
+        {
+            self.private_names.clone_from(names);
+            self.has_new_names = true;
+        }
         self.store(account, client.token(), client.own_writes())
     }
 
@@ -192,8 +205,8 @@ impl Account {
         writes: &OwnWrites,
     ) -> Result<Option<PathBuf>, IdentityError> {
         let Some(file) = &self.file else { return Ok(None) };
-        let has_new_writes = *writes != self.saved_writes;
-        if token == self.token && !has_new_writes {
+        let has_new_records = *writes != self.saved_writes || self.has_new_names;
+        if token == self.token && !has_new_records {
             return Ok(None);
         }
 
@@ -214,9 +227,11 @@ impl Account {
 
         let stored = file.load().ok().flatten().filter(|stored| stored.account == account);
         if self.is_superseded_in(file, token) {
-            if has_new_writes && let Some(mut stored) = stored {
+            if has_new_records && let Some(mut stored) = stored {
                 stored.add_writes(writes);
+                stored.private_names.merge(&self.private_names);
                 file.save(&stored)?;
+                self.has_new_names = false;
                 self.saved_writes.clone_from(writes);
             }
             return Ok(None);
@@ -227,6 +242,7 @@ impl Account {
         let mut backup = None;
         if self.id.is_some() && !is_same_account {
             backup = file.back_up(account)?;
+            self.private_names = PrivateNames::default();
             self.copies.clear();
         }
 
@@ -234,7 +250,9 @@ impl Account {
         contents.add_writes(writes);
         if let Some(stored) = stored {
             contents.add_writes(&stored.writes());
+            contents.private_names = stored.private_names;
         }
+        contents.private_names.merge(&self.private_names);
         file.save(&contents)?;
         for copy in &self.copies {
             if !copy.stores_other_account(account) {
@@ -250,6 +268,7 @@ impl Account {
         self.id = Some(account);
         self.token = token.to_vec();
         self.saved_writes.clone_from(writes);
+        self.has_new_names = false;
         self.creation_lock = None;
         Ok(backup)
     }
@@ -373,6 +392,8 @@ mod tests {
             token: b"guest".to_vec(),
             earlier_writes: OwnWrites::default(),
             saved_writes: OwnWrites::default(),
+            private_names: PrivateNames::default(),
+            has_new_names: false,
             id: Some(id),
             requested_nick: None,
             creation_lock: None,

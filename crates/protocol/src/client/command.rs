@@ -82,6 +82,7 @@ impl Client {
     ) -> Result<(), Failure> {
         let deadline = now + self.patience();
         self.check_size(outgoing.size())?;
+        self.name_checks.mark_due();
         self.requests.submit(request_id, ticket, outgoing, room, deadline)
     }
 
@@ -126,6 +127,7 @@ impl Client {
     pub fn adopt_journal(&mut self, now: Time, journal: &super::Journal) -> Vec<Ticket> {
         let tickets = self.outbox.adopt(now, journal);
         self.adopt_restrictions(journal);
+        self.name_checks.mark_due();
 
         // Tell the generator of IDs (`tip`) about the adopted IDs, so that new ones follow them.
         for mid in journal.messages().values().filter_map(|message| message.mid) {
@@ -174,6 +176,12 @@ impl Client {
             Target::Room(name) => self.rooms.resolve(name),
             Target::Nick(_) | Target::Account(_) => None,
         };
+
+        if room.is_none()
+            && let Some(name) = to.room_name()
+        {
+            self.name_checks.on_message(name, self.tip.clock_ms(now));
+        }
 
         // The message needs an explicit kind only if its text has a special form, such as a poll's.
         let extras = Extras { kind: extras.mark_for(&text), ..extras };
@@ -292,11 +300,18 @@ impl Client {
 
     /// Sends the pending requests that have nothing left to wait for.
     fn send_due_requests(&mut self, now: Time, conn: Conn, minor: u16) {
+        self.start_name_checks(now, minor);
+
         // A request that follows messages is released once the server has accepted those.
         self.requests
             .release_flushed(|room, last_message| self.outbox.is_flushed(room, last_message));
 
-        let due = self.requests.due(now, minor, |request_id| self.restrictions.allows(request_id));
+        // An arrival comes first, then the checks of names, and then everything else.
+        let only_checks = self.name_checks.is_waiting() && !self.restrictions.is_arriving();
+        let due = self.requests.due(now, minor, |request_id| {
+            self.restrictions.allows(request_id)
+                && (!only_checks || self.name_checks.expects(request_id))
+        });
         for request in due {
             self.send(conn, request);
         }
@@ -326,7 +341,8 @@ impl Client {
         let is_detaching =
             matches!(&self.phase, Phase::Attached(session) if session.detach.is_some());
 
-        while !self.restrictions.is_arriving() {
+        self.start_name_checks(now, minor);
+        while !self.restrictions.is_arriving() && !self.name_checks.is_waiting() {
             let Some(step) = self.outbox.next_step(now) else { break };
             match step {
                 SendStep::AssignId if !is_detaching && self.must_look_up_recipient(minor) => {

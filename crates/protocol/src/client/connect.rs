@@ -83,6 +83,7 @@ impl Client {
         self.outbox.lost();
         self.requests.lost();
         self.abandon_lookups();
+        self.name_checks.lost();
         self.rereads.lost();
     }
 
@@ -448,8 +449,11 @@ impl Client {
                 // Nothing is sent after the detach. So requests that wait for earlier messages,
                 // such as one to leave a room, are sent now as if those messages were accepted.
                 self.requests.release_flushed(|_, _| true);
-                let due =
-                    self.requests.due(now, minor, |request| self.restrictions.allows(request));
+                self.start_name_checks(now, minor);
+                let unchecked = self.requests_awaiting_checks();
+                let due = self.requests.due(now, minor, |request| {
+                    self.restrictions.allows(request) && !unchecked.contains(&request)
+                });
                 for request in due {
                     self.send(conn, request);
                 }

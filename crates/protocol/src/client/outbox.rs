@@ -97,6 +97,11 @@ impl OutboxMessage {
         }
     }
 
+    /// The name of the message's room, if the client doesn't know which room that is.
+    fn unresolved_name(&self) -> Option<&str> {
+        if self.room.is_some() { None } else { self.to.room_name() }
+    }
+
     /// Whether the message is addressed to `room`.
     fn is_for(&self, room: RoomRef<'_>) -> bool {
         let Target::Room(name) = &self.to else { return false };
@@ -190,6 +195,17 @@ impl Outbox {
     /// The ticket of the message with this ID, if it is still in the outbox.
     pub(super) fn ticket_of(&self, mid: Mid) -> Option<Ticket> {
         self.retained.get(&mid).map(|message| message.ticket)
+    }
+
+    /// The room name in the message with this ID, if the client doesn't know which room that is.
+    pub(super) fn unresolved_name_of(&self, mid: Mid) -> Option<&str> {
+        self.retained.get(&mid)?.unresolved_name()
+    }
+
+    /// Those names for all messages, including drafts.
+    pub(super) fn unresolved_names(&self) -> BTreeSet<String> {
+        let messages = self.drafts.iter().chain(self.retained.values());
+        messages.filter_map(OutboxMessage::unresolved_name).map(str::to_owned).collect()
     }
 
     /// The extras of the message with this ID. They are empty if it is not in the outbox.

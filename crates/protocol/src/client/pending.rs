@@ -316,6 +316,20 @@ impl PendingRequests {
         changes
     }
 
+    /// The legacy requests that name a room whose ID the client doesn't know, each with that name.
+    pub(super) fn unresolved_names(&self) -> Vec<(RequestId, String)> {
+        let mut names = Vec::new();
+        for (request, pending) in &self.by_id {
+            if pending.room.is_none()
+                && let Some(mut legacy_request) = pending.outgoing.as_legacy().cloned()
+                && let Some(name) = legacy_request.room_mut()
+            {
+                names.push((*request, std::mem::take(name)));
+            }
+        }
+        names
+    }
+
     /// The application's pending change with this ID.
     pub(super) fn change(&self, id: Mid) -> Option<&OutgoingRequest> {
         let from_application = self.by_id.values().filter(|pending| pending.ticket.is_some());

@@ -217,6 +217,8 @@ impl Client {
             self.give_up_rejected_refetch(&refused);
         } else if self.lookups.contains_key(&request) {
             self.on_lookup_refused(refused, detail);
+        } else if self.name_checks.expects(request) {
+            self.on_name_checked(request, detail);
         } else {
             self.give_up_rejected_request(refused, detail);
         }

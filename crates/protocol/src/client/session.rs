@@ -294,12 +294,13 @@ impl Client {
             // A second response to one attach is a harmless server bug.
             Item::Welcome(_) => {}
             Item::Refused(refused) => self.on_refused(now, refused),
-            Item::Done(done) => self.on_done(done),
+            Item::Done(done) => self.on_done(now, done),
             Item::Sent(sent) => {
                 // A server accepts messages again, so the next time that none does is news.
                 self.hold_reported = false;
                 self.advance_cursor(now, sent.key);
                 self.own_writes.insert(sent.key);
+                self.learn_name_from_message(now, sent.mid, sent.room);
                 // A retry of a direct message must go to this account, even if its nickname
                 // changes.
                 if let Some(recipient) = sent.to {
@@ -316,6 +317,7 @@ impl Client {
             }
             Item::RoomOpened(mut opened) => {
                 opened.lines.retain(|entry| !self.updates.is_deleted(entry));
+                self.learn_name(now, &opened.room.name, opened.room.id);
                 self.on_room_opened(opened);
             }
             Item::RoomClosed(closed) => self.on_room_closed(closed),
@@ -335,6 +337,9 @@ impl Client {
                     page.lines.retain(|entry| !self.updates.is_deleted(entry));
                     self.answer(page.request, Answer::Page(page));
                 }
+            }
+            Item::Rooms(list) if self.name_checks.expects(list.request) => {
+                self.on_name_checked(list.request, None);
             }
             Item::Rooms(list) => {
                 self.answer_part(list.request, list.more, Answer::Rooms(list));
@@ -443,7 +448,7 @@ impl Client {
     }
 
     /// Handles the response `Done`, with which a request succeeds without data.
-    fn on_done(&mut self, done: Plain) {
+    fn on_done(&mut self, now: Time, done: Plain) {
         if let Phase::Attached(session) = &self.phase
             && session.detach.is_some_and(|(request, _)| request == done.request)
         {
@@ -453,6 +458,8 @@ impl Client {
         self.on_restriction_done(done.request);
         let room = self.requests.room_of(done.request);
         let Some((ticket, outgoing)) = self.requests.answered(done.request) else { return };
+
+        self.learn_name_from_request(now, &outgoing);
 
         // If the request closed a room, this records that.
         if let Some(legacy_request) = outgoing.as_legacy() {

@@ -73,3 +73,5 @@ pub const EXTENSIONS_SINCE: u16 = 7;
 pub const MAJORITY_SINCE: u16 = 8;
 /// The first minor version whose first token may leave out what the attach's cursor covers.
 pub const SHORT_TOKENS_SINCE: u16 = 8;
+/// The first minor version whose servers say whether they know a private room under a name.
+pub const NAME_CHECKS_SINCE: u16 = 8;

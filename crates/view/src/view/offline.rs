@@ -78,6 +78,13 @@ impl View {
         true
     }
 
+    /// Sets the names of the private rooms that the account has used. They are refused at a server
+    /// that doesn't know those rooms.
+    #[doc(hidden)]
+    pub fn protect_private_names(&mut self, names: chatty_protocol::client::PrivateNames) {
+        self.session.protect_private_names(names);
+    }
+
     /// Takes over the [restrictions](chatty_protocol::client::Client::carried_restrictions), such
     /// as bans, that another client is taking along. They come as a journal without messages.
     #[doc(hidden)]

@@ -167,6 +167,14 @@ impl ReplicatedState {
         room
     }
 
+    /// Whether a room has or had this name, which may end in the room's suffix.
+    pub(crate) fn has_had_name(&self, room: RoomId, name: &str) -> bool {
+        let folded = fold(name);
+        let suffix = format!("~{}", room_suffix(room));
+        let base = folded.strip_suffix(suffix.as_str()).unwrap_or(&folded);
+        self.claim(room, &folded, NOW).is_some() || self.claim(room, base, NOW).is_some()
+    }
+
     /// Whether this event created a room with this original name.
     pub(crate) fn was_created_by(&self, name: &str, event: Key) -> bool {
         let first_id = RoomId::public(&fold(name));

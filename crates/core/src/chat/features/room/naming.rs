@@ -16,7 +16,7 @@ pub use chatty_protocol::features::room::naming::{
 };
 
 use crate::bugs::bug;
-use crate::chat::access::{Permission, Scope};
+use crate::chat::access::{self, Permission, Scope};
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
@@ -29,7 +29,7 @@ use crate::types::audit::AuditAction;
 use crate::types::event::{Rank, RoomCreate};
 use crate::types::id::RoomId;
 use crate::types::strings::name::{composed, fold};
-use crate::wire::session::{ErrorReason, validate_room};
+use crate::wire::session::{ErrorReason, id_and_name, validate_room};
 
 pub(crate) use crate::chat::state::rules::{is_name, name_subkey};
 
@@ -220,10 +220,32 @@ impl FeatureHandler for MakeRoom {
     }
 }
 
+/// Checks that the requester can find the room.
+///
+/// A client that gives the ID and name of a room that was created as private is asking whether this
+/// server protects that name. [`ErrorReason::NotHere`] says that it doesn't. A server gives that
+/// answer even if it seems to be up to date, because it may only just have been cut off.
+fn authorize_lookup(request: &FindRoom, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    if let (Some(room), name) = id_and_name(&request.name)
+        && room.is_group()
+    {
+        // A former member learns nothing about the room's names, and an outsider nothing at all.
+        let is_known = if context.authorize(room, Permission::Find).is_ok() {
+            context.state().has_had_name(room, name)
+        } else {
+            context.state().membership(room, context.account()).is_some()
+        };
+        if !is_known {
+            return Err(access::room_not_replicated(name, &[]));
+        }
+    }
+    context.authorize_named(&request.name, Permission::Find).map(drop)
+}
+
 impl FeatureHandler for FindRoom {
     const ACCESS: Access<Self> = Access::new(
         Scopes::API.and(Scope::PostingBot),
-        Needs::InNamedRoom(Permission::Find, |request| &request.name),
+        Needs::Rule("Can see that it exists", authorize_lookup),
         Audit::None,
     );
     const COST: u64 = cost::LOOKUP;

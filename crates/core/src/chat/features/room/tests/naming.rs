@@ -688,6 +688,7 @@ fn a_new_private_room_can_take_the_former_name_of_any_room() {
     assert_eq!(outcome_of(&mut world, ann, &private_room("cup")), "open cup: ");
 
     for name in ["tea", "den", "cup"] {
+        world.pass_ms(3000);
         let old = world.replica.replicated_state().find(name).unwrap();
         let renaming = RenameRoom { room: old, name: format!("{name}-old") };
         assert_eq!(outcome_of(&mut world, ann, &renaming), "done");
@@ -696,6 +697,26 @@ fn a_new_private_room_can_take_the_former_name_of_any_room() {
         let new = world.replica.replicated_state().find(name).unwrap();
         assert!(new != old && new.is_group(), "{name}");
     }
+}
+
+#[test]
+fn lookup_by_id_says_whether_the_server_knows_a_private_room_under_a_name() {
+    let (mut world, ann, bob) = tea(1);
+    outcome_of(&mut world, ann, &private_room("den"));
+    let den = world.replica.replicated_state().find("den").unwrap();
+    let is_lacking = |world: &mut World, id, room, name: &str| {
+        outcome_of(world, id, &FindRoom { name: by_id(room, name) }).contains("no record")
+    };
+    assert!(is_lacking(&mut world, ann, RoomId::group(7), "den"));
+    assert!(is_lacking(&mut world, ann, den, "lair"));
+    assert!(is_lacking(&mut world, bob, den, "den"), "an outsider learns nothing");
+
+    outcome_of(&mut world, ann, &RenameRoom { room: den, name: "lair".into() });
+    assert!(!is_lacking(&mut world, ann, den, "den"));
+    assert!(!is_lacking(&mut world, ann, den, "lair"));
+
+    assert_eq!(outcome_of(&mut world, ann, &DeleteRoom { room: den }), "done");
+    assert!(!is_lacking(&mut world, ann, den, "lair"));
 }
 
 #[test]

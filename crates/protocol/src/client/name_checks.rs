@@ -1,0 +1,241 @@
+//! Keeps the name of a private room from leading elsewhere at a server that doesn't know the room.
+//!
+//! Such a server takes the name to be free. A message to it would create a public room, or reach
+//! one that someone else has created. So the client remembers the [`PrivateNames`] that it has
+//! used. Before it first uses one of them at a server, it *checks* that the server knows that room
+//! under that name. If not, everything that is addressed to the name fails.
+//!
+//! A server that passes the check resolves the name as usual. It knows whether the room has been
+//! renamed or deleted, and its own rules protect the name from then on.
+//!
+//! Nothing else is sent during a check, which keeps the order. Only rooms that were created as
+//! private are covered, because only their IDs say that they are private.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Client;
+use super::io::Failure;
+use super::outbox::RejectedMessage;
+use super::private_names::PrivateNames;
+use super::request::OutgoingRequest;
+use crate::features::Feature;
+use crate::features::room::entry::{InviteUser, JoinRoom};
+use crate::features::room::naming::{FindRoom, RenameRoom};
+use crate::features::timeline::plans::ScheduleMessage;
+use crate::text;
+use crate::types::id::{Mid, RequestId, RoomId};
+use crate::types::strings::name::fold;
+use crate::types::time::Time;
+use crate::wire::session::{Code, ErrorReason, NAME_CHECKS_SINCE, Target, by_id, id_and_name};
+
+/// The maximum number of names whose check at the current server is remembered as passed.
+const PASSED_MAX: usize = 256;
+
+/// The state of the checks. All names are folded.
+#[derive(Clone, Debug, Default)]
+pub(super) struct NameChecks {
+    /// `None` if the application doesn't store the names, and so gets no checks.
+    names: Option<PrivateNames>,
+    /// Whether the outbox or the pending requests may have a name that needs a check.
+    is_due: bool,
+    /// The unanswered checks.
+    pending: BTreeMap<RequestId, String>,
+    /// The names that the current server knows.
+    passed: BTreeSet<String>,
+}
+
+impl NameChecks {
+    /// Whether a check is unanswered, so that messages and other requests have to wait.
+    pub(super) fn is_waiting(&self) -> bool {
+        !self.pending.is_empty()
+    }
+
+    pub(super) fn expects(&self, request: RequestId) -> bool {
+        self.pending.contains_key(&request)
+    }
+
+    /// Has all waiting messages and requests looked through before the next one is sent.
+    pub(super) const fn mark_due(&mut self) {
+        self.is_due = true;
+    }
+
+    /// Notes a new message to a room that the client knows only by this name.
+    pub(super) fn on_message(&mut self, name: &str, clock_ms: u64) {
+        self.is_due |= self.unchecked_room(name, clock_ms).is_some();
+    }
+
+    /// Starts afresh for the next server.
+    pub(super) fn lost(&mut self) {
+        self.pending.clear();
+        self.passed.clear();
+        self.is_due = true;
+    }
+
+    /// The room that is remembered under a name, unless the name is checked or being checked.
+    fn unchecked_room(&self, name: &str, clock_ms: u64) -> Option<RoomId> {
+        let room = self.names.as_ref()?.get(name, clock_ms)?;
+        let folded = fold(name);
+        let is_checked =
+            self.passed.contains(&folded) || self.pending.values().any(|name| *name == folded);
+        (!is_checked).then_some(room)
+    }
+
+    fn pass(&mut self, folded: String) {
+        if self.passed.len() >= PASSED_MAX {
+            self.passed.clear();
+        }
+        self.passed.insert(folded);
+    }
+}
+
+impl Client {
+    /// Sets the names that earlier clients of the account have stored, and turns the checks on.
+    #[doc(hidden)]
+    pub fn protect_private_names(&mut self, names: PrivateNames) {
+        self.name_checks.names = Some(names);
+        self.name_checks.mark_due();
+    }
+
+    /// The names to store for the account's next client, if the checks are on.
+    #[doc(hidden)]
+    pub const fn private_names(&self) -> Option<&PrivateNames> {
+        self.name_checks.names.as_ref()
+    }
+
+    /// Records that a name leads to a room at the current server, if that room is private.
+    pub(super) fn learn_name(&mut self, now: Time, name: &str, room: RoomId) {
+        // No server lets another room take a group conversation's name.
+        if room.is_group()
+            && !room.is_conversation()
+            && let Some(names) = &mut self.name_checks.names
+        {
+            names.insert(name, room, self.tip.clock_ms(now));
+            self.name_checks.pass(fold(name));
+        }
+    }
+
+    /// Records the name in a message that the server has accepted for `room`.
+    pub(super) fn learn_name_from_message(&mut self, now: Time, mid: Mid, room: RoomId) {
+        if room.is_group()
+            && let Some(name) = self.outbox.unresolved_name_of(mid).map(str::to_owned)
+        {
+            self.learn_name(now, &name, room);
+        }
+    }
+
+    /// Records the new name in a request that has succeeded, if it was a rename.
+    pub(super) fn learn_name_from_request(&mut self, now: Time, outgoing: &OutgoingRequest) {
+        if let OutgoingRequest::Feature { number, payload, .. } = outgoing
+            && *number == <RenameRoom as Feature>::NUMBER
+            && let Ok(rename) = postcard::from_bytes::<RenameRoom>(payload)
+        {
+            self.learn_name(now, &rename.name, rename.room);
+        }
+    }
+
+    /// Queues the checks that the waiting messages and requests need.
+    pub(super) fn start_name_checks(&mut self, now: Time, minor: u16) {
+        let is_due = std::mem::take(&mut self.name_checks.is_due);
+        let has_names = self.private_names().is_some_and(|names| !names.is_empty());
+        if !is_due || !has_names || minor < NAME_CHECKS_SINCE {
+            return;
+        }
+
+        let mut names = self.outbox.unresolved_names();
+        names.extend(self.requests_by_name().into_iter().map(|(_, name)| name));
+        let clock_ms = self.tip.clock_ms(now);
+        for name in names {
+            let Some(room) = self.name_checks.unchecked_room(&name, clock_ms) else { continue };
+            let request = self.request_id();
+            let lookup = FindRoom { name: by_id(room, &name) };
+            // The request has no change ID, no ticket, no room and no deadline.
+            let outgoing = OutgoingRequest::feature(&lookup, Mid::new(0));
+            self.requests.insert(request, None, outgoing, None, None);
+            self.name_checks.pending.insert(request, fold(&name));
+        }
+    }
+
+    /// The requests that use a name whose check is unanswered.
+    pub(super) fn requests_awaiting_checks(&self) -> Vec<RequestId> {
+        let mut found = self.requests_by_name();
+        found.retain(|(_, used)| self.name_checks.pending.values().any(|name| *name == fold(used)));
+        found.into_iter().map(|(request, _)| request).collect()
+    }
+
+    /// Handles the response to a check. `refusal` is the detailed reason, if it was refused.
+    pub(super) fn on_name_checked(&mut self, request: RequestId, refusal: Option<ErrorReason>) {
+        let Some(name) = self.name_checks.pending.remove(&request) else { return };
+        self.requests.take(request);
+
+        // Any other refusal means that the room is deleted, or that the user is no longer in it.
+        if refusal == Some(ErrorReason::NotHere) {
+            self.fail_uses_of(&name);
+        } else {
+            self.name_checks.pass(name);
+        }
+    }
+
+    /// Fails the messages and requests that are addressed to a folded name.
+    fn fail_uses_of(&mut self, name: &str) {
+        let is_affected = |to: &Target, room: Option<RoomId>| {
+            room.is_none() && to.room_name().is_some_and(|used| fold(used) == name)
+        };
+
+        // Each ticket, and whether an earlier server may have accepted its message or request.
+        let mut failed = Vec::new();
+        let (_, unanswered) = self.outbox.stored_and_unanswered(is_affected);
+        for mid in unanswered {
+            if let Some(RejectedMessage { ticket, maybe_accepted, .. }) = self.outbox.abandon(mid) {
+                failed.push((ticket, maybe_accepted));
+            }
+        }
+        for (ticket, _) in self.outbox.remove_drafts(is_affected) {
+            failed.push((ticket, false));
+        }
+        for (request, used) in self.requests_by_name() {
+            let may_be_applied = self.requests.may_be_applied(request);
+            if fold(&used) == name
+                && let Some((ticket, _)) = self.requests.answered(request)
+            {
+                failed.push((ticket, may_be_applied));
+            }
+        }
+
+        let reason = self.texts.note(text!(
+            "private-room-not-here",
+            "this server has not heard of your private room {name} yet; try again later, or use another server",
+            name
+        ));
+        for (ticket, is_uncertain) in failed {
+            // Applications take `Code::Unknown` to mean that the name is free.
+            let failure = Failure::refused(Code::Conflict, reason.clone(), is_uncertain);
+            self.fail(ticket, failure, Some(ErrorReason::NotHere));
+        }
+    }
+
+    /// The pending requests that give only a room's name, each with that name. Other features take
+    /// an ID, which applications get with [`FindRoom`].
+    fn requests_by_name(&self) -> Vec<(RequestId, String)> {
+        let mut found = self.requests.unresolved_names();
+        for (request, lookup) in self.requests.of_feature::<FindRoom>() {
+            found.push((request, lookup.name));
+        }
+        for (request, join) in self.requests.of_feature::<JoinRoom>() {
+            found.push((request, join.room));
+        }
+        for (request, invitation) in self.requests.of_feature::<InviteUser>() {
+            found.push((request, invitation.room));
+        }
+        for (request, message) in self.requests.of_feature::<ScheduleMessage>() {
+            if let Target::Room(room) = message.to {
+                found.push((request, room));
+            }
+        }
+
+        found.retain(|(request, room_ref)| {
+            let (id, _) = id_and_name(room_ref);
+            id.is_none() && !self.name_checks.expects(*request)
+        });
+        found
+    }
+}
