@@ -55,6 +55,38 @@ fn restore_takes_missing_files_from_the_other_backups() {
 }
 
 #[test]
+fn lost_file_fails_the_drill_and_makes_scheduled_backups_partial() {
+    let (cluster, folder) = with_folder();
+    let server = cluster.server("s1");
+    let ann = cluster.user("ann");
+    let mid = ann.upload("lobby", &chatty_tests::random_file(cluster.folder(), "a.bin", 100));
+    cluster.wait_for_files("s1", 1);
+    for file in cluster.stored_files("s1") {
+        fs::write(file, "damaged").unwrap();
+    }
+    eventually("verify reports the loss", LONG, || {
+        let ran = ann.run(&["verify"]);
+        let is_lost = ran.objects.iter().any(|object| object["type"] == "lost");
+        is_lost.then_some(()).ok_or_else(|| format!("{ran:?}"))
+    });
+
+    let file = cluster.folder().join("manual").display().to_string();
+    let done = server.command(&["backup", "--out", &file]).output().unwrap();
+    let warning = String::from_utf8_lossy(&done.stderr);
+    assert!(warning.contains("uploaded in full are among them (1)"), "{done:?}");
+    let refused = run(&cluster, &["recover", "--drill", "--from", &file]).unwrap_err();
+    assert!(refused.contains("would lack files that were uploaded in full (1)"), "{refused}");
+
+    // No earlier backup has the file, so only its note shows that the chat had it.
+    run(&cluster, &["config", "set", "backup.folder", &folder]).unwrap();
+    wait_for_health(&cluster, 503, "backup_incomplete");
+
+    ann.ok(&["delete-message", "lobby", &mid]);
+    run(&cluster, &["backup", "--out", &file]).unwrap();
+    wait_for_drill(&cluster, &file, "The backup can be restored");
+}
+
+#[test]
 fn stolen_keys_do_not_return_and_new_ones_wait_for_a_confirmation() {
     let (cluster, folder) = with_folder();
     let old = format!("{folder}/old");

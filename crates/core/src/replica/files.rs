@@ -96,6 +96,12 @@ impl Replica {
         self.node.file_absence(now.time, message)
     }
 
+    /// The messages whose files are known to be lost, oldest first.
+    #[doc(hidden)]
+    pub fn lost_files(&self, now: Now) -> Vec<Identity> {
+        self.node.lost_files(now.time)
+    }
+
     /// Describes the oldest lost files for the operator's log, including those in private rooms.
     #[doc(hidden)]
     pub fn describe_lost_files(&self, now: Now) -> Vec<String> {

@@ -143,9 +143,10 @@ impl ChosenBackup {
 
         if restored.missing_files > 0 {
             print_err(format!(
-                "warning: files that are still missing: {} of {}. They may be unfinished uploads, or in another server's backup.",
+                "warning: files that are still missing: {} of {}. {} Another server's backup may help.",
                 restored.missing_files,
-                restored.files + restored.missing_files
+                restored.files + restored.missing_files,
+                restored.explain_missing_files()
             ));
         }
         Ok(restored)

@@ -48,6 +48,8 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
         setup.and_then(|setup| setup.site_of(chosen.summary.source.server)).is_some();
     // Some files, such as unfinished uploads, are not expected to be in the backup.
     let missing_files_allowed = chosen.unavailable_files().unwrap_or(0);
+    let coverage = setup.and_then(|setup| setup.coverage);
+    let files_elsewhere = coverage.map_or(0, |coverage| coverage.files_elsewhere);
 
     let restored = chosen.restore(folder.path())?;
     let (read_back, messages) = backup::read_back(folder.path(), &restored)?;
@@ -66,6 +68,15 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
         return Err(format!(
             "the backup has {} events, but {} were restored",
             restored.events, read_back.events
+        )
+        .into());
+    }
+    // A site that is away can't tell a lost file from one that it fetches on demand.
+    let once_whole = restored.missing_once_whole();
+    if once_whole > files_elsewhere && !is_from_remote_site {
+        return Err(format!(
+            "a restore would lack files that were uploaded in full ({once_whole}); put older \
+             backups or those of other servers in the same folder, and run `chatty verify`"
         )
         .into());
     }

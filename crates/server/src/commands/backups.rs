@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use chatty_core::types::strings::calendar::utc_minute;
-use chatty_services::backup::{self, Destination};
+use chatty_services::backup::{self, Destination, Summary};
 use chatty_services::config;
 use chatty_services::system::console::{print_err, print_out};
 
@@ -25,10 +25,11 @@ pub(super) fn backup(config_file: &Path, out: &Path, with_keys: bool) -> Outcome
 
     if summary.missing_files > 0 {
         print_err(format!(
-            "warning: files that are incomplete or damaged on this server are not in the backup ({} of {}). They \
-             may be unfinished uploads. Run `chatty verify`, which has the server fetch what others have.",
+            "warning: files that are incomplete or damaged on this server are not in the backup ({} of {}). {} \
+             Run `chatty verify`, which has the server fetch what others have.",
             summary.missing_files,
-            summary.files + summary.missing_files
+            summary.files + summary.missing_files,
+            summary.explain_missing_files()
         ));
     }
 
@@ -51,6 +52,7 @@ pub(super) fn backup(config_file: &Path, out: &Path, with_keys: bool) -> Outcome
 pub(super) fn restore(config_file: &Path, from: &Path, cluster_folder: Option<&Path>) -> Outcome {
     let config = config::load(config_file)?;
     let summary = backup::restore(&config, from, cluster_folder)?;
+    warn_of_missing_files(&summary);
 
     let source_server = &summary.source.slot;
     Ok(print_out(format!(
@@ -69,12 +71,7 @@ pub(super) fn verify(file: &Path) -> Outcome {
     } else {
         backup::verify(file)?
     };
-    if summary.missing_files > 0 {
-        print_err(format!(
-            "warning: it lacks files that were incomplete on the server ({})",
-            summary.missing_files
-        ));
-    }
+    warn_of_missing_files(&summary);
 
     let source_server = &summary.source.slot;
     let with_or_without = if summary.has_keys() { "with" } else { "without" };
@@ -83,4 +80,14 @@ pub(super) fn verify(file: &Path) -> Outcome {
         summary.contents(),
         utc_minute(summary.taken_ms)
     ))?)
+}
+
+fn warn_of_missing_files(summary: &Summary) {
+    if summary.missing_files > 0 {
+        print_err(format!(
+            "warning: the backup lacks files that were incomplete on the server ({}). {}",
+            summary.missing_files,
+            summary.explain_missing_files()
+        ));
+    }
 }

@@ -194,7 +194,13 @@ mod tests {
     #[test]
     fn backup_of_a_cut_off_server_wins_only_with_more_events() {
         let backup_with = |taken_ms, events, is_cut_off| FoundBackup {
-            coverage: Some(Coverage { events, is_cut_off, unavailable_files: 0, links: 0 }),
+            coverage: Some(Coverage {
+                events,
+                is_cut_off,
+                unavailable_files: 0,
+                files_elsewhere: 0,
+                links: 0,
+            }),
             ..backup(taken_ms, &[])
         };
         assert_eq!(best(&[backup_with(2, 10, true), backup_with(1, 20, false)]), [1]);

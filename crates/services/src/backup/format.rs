@@ -104,6 +104,24 @@ impl Summary {
         self.setup.as_ref().is_some_and(|setup| setup.keys.is_some())
     }
 
+    /// How many of the missing attachments were uploaded in full, and so are not unfinished uploads.
+    #[doc(hidden)]
+    pub fn missing_once_whole(&self) -> u64 {
+        self.setup.as_ref().map_or(0, |setup| setup.missing_once_whole.len() as u64)
+    }
+
+    /// Says why attachments are missing, in a sentence that follows their number in a warning.
+    #[doc(hidden)]
+    pub fn explain_missing_files(&self) -> String {
+        match self.missing_once_whole() {
+            0 => "They may be unfinished uploads.".to_owned(),
+            count => format!(
+                "Files that were uploaded in full are among them ({count}), and are lost unless \
+                 another server or backup has them."
+            ),
+        }
+    }
+
     /// Describes what the backup holds, as in `12 events of 3 logs and 2 files`.
     #[doc(hidden)]
     pub fn contents(&self) -> String {
@@ -208,10 +226,11 @@ fn scan_records<R: Read>(
 
     // How far each log has been verified.
     let mut verifiers: BTreeMap<Log, ChainVerifier> = BTreeMap::new();
-    let mut setup = None;
+    let mut setup: Option<Setup> = None;
     let mut event_count = 0_u64;
     let mut files = 0;
     let mut missing_files = 0;
+    let mut once_whole = BTreeSet::new();
     loop {
         // The hash in the last record covers everything before that record.
         let hash_so_far = *reader.hasher.finalize().as_bytes();
@@ -228,6 +247,7 @@ fn scan_records<R: Read>(
                     }
                 }
 
+                once_whole.extend(entries.iter().filter_map(|entry| entry.event.noted_as_whole()));
                 event_count += entries.len() as u64;
                 visit(Content::Events(entries))?;
             }
@@ -237,6 +257,12 @@ fn scan_records<R: Read>(
                     files += 1;
                 } else {
                     missing_files += 1;
+                    // All events precede the attachments, so every note has been read.
+                    if let Some(setup) = &mut setup
+                        && once_whole.contains(&message)
+                    {
+                        setup.missing_once_whole.insert(message);
+                    }
                     visit(Content::MissingFile(message, attachment))?;
                 }
             }

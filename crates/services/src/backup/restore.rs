@@ -177,6 +177,9 @@ pub fn write_database(
         restored.files += found;
         restored.missing_files -= found;
     }
+    if let Some(setup) = &mut restored.setup {
+        setup.missing_once_whole.retain(|message| missing.contains_key(message));
+    }
 
     drop(store);
     fs::rename(&unfinished, data_dir::database(data))

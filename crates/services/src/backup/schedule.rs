@@ -272,8 +272,8 @@ impl Schedule {
         Ok(Handle::current().block_on(inbox.request(can_do_better)) == Some(true))
     }
 
-    /// Whether the `new` backup lacks a file that the last complete one has. A backup doesn't say
-    /// why a file is missing, and a lost one must not pass for an unfinished upload.
+    /// Whether the `new` backup lacks a file that the last complete one has. That backup must
+    /// be kept, because it may hold the only copy.
     fn has_lost_files(&self, new: &Path) -> Result<bool, BackupError> {
         // A server outside the main site drops files that it can fetch again, so those aren't lost.
         let is_outside_main_site =
@@ -314,7 +314,9 @@ impl Schedule {
         }
 
         // The server could not have had these files, but some of them may have existed earlier.
-        self.has_lost_files(new)
+        let request = inbox.request(|replica, now| !replica.lost_files(now).is_empty());
+        let knows_of_loss = Handle::current().block_on(request).unwrap_or(true);
+        Ok(self.has_lost_files(new)? || knows_of_loss)
     }
 
     /// Takes a backup, which is named as partial until it is known to be complete. Older backups

@@ -5,8 +5,9 @@
 //! list of servers, and on request the cluster's secret [`Keys`]. Its [`Coverage`] helps to judge
 //! how complete the backup is.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use chatty_core::event::Identity;
 use chatty_core::id::{ServerId, ServerName};
 use chatty_core::replica::Replica;
 use chatty_core::session::{LinkState, ServerAddr};
@@ -53,6 +54,10 @@ pub struct Setup {
     /// `None` if the server was not running, or was older than 0.5.0.
     #[serde(default)]
     pub coverage: Option<Coverage>,
+    /// The messages whose attachments were uploaded in full, but are not in the backup. This is not
+    /// stored: reading a backup derives it from the notes among the events.
+    #[serde(skip)]
+    pub missing_once_whole: BTreeSet<Identity>,
 }
 
 /// How much of the chat a server had when it began a backup.
@@ -66,6 +71,9 @@ pub struct Coverage {
     /// The number of attachments that the server was not expected to have: unfinished uploads, and
     /// those that stay at other sites.
     pub unavailable_files: u64,
+    /// How many of those stay at other sites.
+    #[serde(default)]
+    pub files_elsewhere: u64,
     /// How many other servers the server was linked to.
     #[serde(default)]
     pub links: usize,
@@ -79,6 +87,7 @@ impl Coverage {
         Self {
             events: replica.durable().iter().map(|(_log, event_count)| event_count).sum(),
             is_cut_off,
+            files_elsewhere: server.files.elsewhere as u64,
             links: server.peers.iter().filter(|peer| peer.link == LinkState::Up).count(),
             // A server that is cut off can't know which files the unreachable servers have.
             unavailable_files: if is_cut_off {
@@ -137,7 +146,7 @@ impl Setup {
         }
         let keys = if with_keys { Some(Keys::read(config)?) } else { None };
 
-        Ok(Self { settings, servers, view, keys, lineage, coverage: None })
+        Ok(Self { settings, servers, view, keys, lineage, ..Self::default() })
     }
 }
 
