@@ -319,8 +319,9 @@ impl<'a> Search<'a> {
         let first = self.first_server();
         let summary =
             format!("Attachments are lost: neither {first} nor any other server has a good copy.");
-        let action = "Run `chatty verify` to list them. Copy them back from a backup, have their \
-                      senders attach them again, or delete their messages.";
+        let action = "The server's log names them, and `chatty verify` counts them. Copy them back \
+                      from a backup, have their senders attach them again, or delete their \
+                      messages.";
         self.add(Code::FilesLost, summary, action).about(first).grace = RESTART_GRACE;
     }
 

@@ -1,7 +1,7 @@
 //! Prints the files that were uploaded in full, and of which no server has a good copy any more.
 
 use chatty_client::sanitize;
-use chatty_protocol::features::admin::file_status::IncompleteFiles;
+use chatty_protocol::features::admin::file_status::{IncompleteFiles, LOST_LISTED_MAX};
 use serde::Serialize;
 
 use crate::Trouble;
@@ -45,10 +45,28 @@ fn describe(lost: &LostObject<'_>) -> String {
     if unlisted > 0 {
         let files = printer::count(unlisted, "file", "files");
         lines.push(format!(
-            "lost: {files} not listed here, such as those in private rooms; see the servers' logs"
+            "lost: {files} not listed here; see the servers' logs. Anyone can run `verify`, so it \
+             lists at most {LOST_LISTED_MAX} files, only in public rooms, and none if the chat has \
+             external members."
         ));
     }
 
     lines.push(ADVICE.to_owned());
     lines.join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unlisted_files_come_with_every_reason_and_where_to_find_them() {
+        let lost = LostObject { kind: "lost", count: 4, files: Vec::new(), action: ADVICE };
+
+        let text = describe(&lost);
+
+        for part in ["4 files not listed", "servers' logs", "public rooms", "external members"] {
+            assert!(text.contains(part), "{text}");
+        }
+    }
 }
