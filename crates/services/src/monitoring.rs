@@ -16,6 +16,7 @@ mod addresses;
 mod code;
 mod conditions;
 mod host;
+pub(crate) mod losses;
 mod memory;
 mod metrics;
 mod tracker;
@@ -46,6 +47,7 @@ use crate::push::Rejections;
 use crate::search::SearchIndex;
 use code::Code;
 use host::{DiskSpace, Host};
+use losses::Losses;
 use memory::Memory;
 use metrics::Scrape;
 use tracker::Tracker;
@@ -200,11 +202,20 @@ impl Monitor {
     async fn check_repeatedly(&self, web_certificate: impl Fn() -> WebCertificate) {
         let mut tracker = Tracker::default();
         let mut memory = Memory::default();
+        let (mut losses_file, mut losses) = Losses::open(&self.data);
         loop {
             let Some(readings) = self.take_readings(&mut memory, &web_certificate).await else {
                 return;
             };
-            let Readings { observation, host, mut findings } = readings;
+            let Readings { observation, mut host, mut findings } = readings;
+
+            let known = losses.clone();
+            let request = self.inbox.request(move |replica, now| known.updated(replica, now));
+            if let Some(updated) = request.await.filter(|updated| *updated != losses) {
+                losses = updated;
+                losses_file.save(&losses).await;
+            }
+            host.are_losses_old = !losses.has_recent();
 
             let conditions = conditions::find(&observation, &host);
             let mut problems = tracker.update(observation.uptime, conditions);
@@ -303,6 +314,7 @@ impl Monitor {
             files_limit: cluster_settings.number(FILES).unwrap_or(FILES_MAX),
             logs: logs.unwrap_or_default(),
             lost_files: lost_files.unwrap_or_default(),
+            are_losses_old: false,
             search_index_lag: self.search.lag(),
             paging: paging.unwrap_or_default(),
             are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),

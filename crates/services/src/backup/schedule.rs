@@ -39,6 +39,7 @@ use crate::backup_status::{BackupStatus, Saved};
 use crate::config::Config;
 use crate::identity::new_keys;
 use crate::lineage::{Lineage, Recovery};
+use crate::monitoring::losses::Losses;
 
 /// How often the settings are checked.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -299,6 +300,7 @@ impl Schedule {
         &self,
         new: &Path,
         missing_files: u64,
+        config: &Config,
         inbox: &InboxSender,
     ) -> Result<bool, BackupError> {
         if missing_files == 0 {
@@ -314,9 +316,11 @@ impl Schedule {
         }
 
         // The server could not have had these files, but some of them may have existed earlier.
-        let request = inbox.request(|replica, now| !replica.lost_files(now).is_empty());
-        let knows_of_loss = Handle::current().block_on(request).unwrap_or(true);
-        Ok(self.has_lost_files(new)? || knows_of_loss)
+        // An old loss only counts if a backup can undo it, or no backup would be complete again.
+        let (_file, losses) = Losses::open(&config.data);
+        let request = inbox.request(move |replica, now| losses.updated(replica, now).has_recent());
+        let has_recent_loss = Handle::current().block_on(request).unwrap_or(true);
+        Ok(self.has_lost_files(new)? || has_recent_loss)
     }
 
     /// Takes a backup, which is named as partial until it is known to be complete. Older backups
@@ -326,7 +330,8 @@ impl Schedule {
         let path = |is_partial| self.series.path(now_ms, is_partial, self.with_keys);
         let partial = path(true);
         let summary = backup(config, &Destination::open(&partial)?, self.with_keys)?;
-        let is_partial = self.lacks_expected_files(&partial, summary.missing_files, inbox)?;
+        let is_partial =
+            self.lacks_expected_files(&partial, summary.missing_files, config, inbox)?;
 
         let new = path(is_partial);
         fs::rename(&partial, &new)

@@ -118,6 +118,10 @@ codes! {
     /// - Reported after: 5 s
     /// - What to do: Run `chatty verify`. [Bring the file back, or delete its message](../operate/something-is-lost.md#an-attachment-is-lost).
     FilesLost = "files_lost",
+    /// **Warning.** This replaces `files_lost` a week after the server noticed the latest loss.
+    /// - Reported after: 5 s
+    /// - What to do: The same, if you can.
+    FilesLostLongAgo = "files_lost_long_ago",
     /// The server lacks files that other servers have.
     /// - Reported after: 30 min
     /// - What to do: Watch `chatty status`. If the number doesn't fall, read the server's log, and check its disk
@@ -225,6 +229,7 @@ impl Code {
         matches!(
             self,
             Self::MemoryLow
+                | Self::FilesLostLongAgo
                 | Self::EmailRejected
                 | Self::OffsiteFailing
                 | Self::BackupsNotRotated

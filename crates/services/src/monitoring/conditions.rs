@@ -322,7 +322,8 @@ impl<'a> Search<'a> {
         let action = "The server's log names them, and `chatty verify` counts them. Copy them back \
                       from a backup, have their senders attach them again, or delete their \
                       messages.";
-        self.add(Code::FilesLost, summary, action).about(first).grace = RESTART_GRACE;
+        let code = if host.are_losses_old { Code::FilesLostLongAgo } else { Code::FilesLost };
+        self.add(code, summary, action).about(first).grace = RESTART_GRACE;
     }
 
     /// Reports that the uploaded files are near the cluster's limit on their number or total size.

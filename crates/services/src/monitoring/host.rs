@@ -46,6 +46,8 @@ pub(super) struct Host {
     /// Descriptions of the oldest lost attachments. They name private rooms, so they are only
     /// logged.
     pub(super) lost_files: Vec<String>,
+    /// Whether this server has known of all lost attachments for over a week.
+    pub(super) are_losses_old: bool,
     /// The number of events that the search index lacks, or `None` if the index is turned off.
     pub(super) search_index_lag: Option<u64>,
     /// What is wrong with paging, which notifies whoever is on call of an alert.

@@ -101,6 +101,15 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
     (|it, _| it.files.files = 1, "no_space_for_files", "s1", 0),
     (|it, _| it.files.to_fetch = 1, "files_behind", "s1", 1800),
     (|_, host| host.lost_files = vec!["a file".into()], "files_lost", "s1", 5),
+    (
+        |_, host| {
+            host.lost_files = vec!["a file".into()];
+            host.are_losses_old = true;
+        },
+        "files_lost_long_ago",
+        "s1",
+        5,
+    ),
     (|it, _| (it.files.bytes, it.file_bytes_limit) = (91, 100), "file_limit_near", "s1", 0),
     (
         |it, host| (it.files.files, host.files_limit, host.disk) = (91, 100, None),
