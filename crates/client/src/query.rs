@@ -7,8 +7,8 @@
 //! function of the expected type decodes, returning `None` for any other update. A direct query is
 //! retried while the server is busy.
 //!
-//! `limit` is always the timeout for connecting, and then again for each item. Errors are texts for
-//! the user.
+//! `limit` is always the timeout for connecting, and then for a silence of the server. An answer
+//! that keeps arriving may take longer. Errors are texts for the user.
 
 use std::time::Duration;
 
@@ -27,6 +27,7 @@ use chatty_protocol::session::{Code, Item, Plain, Refused, Request, Status, Veri
 use chatty_protocol::types::secret::Secret;
 use chatty_protocol::wire::{DecodeError, Wire as _};
 use tokio::task::JoinSet;
+use tokio::time::error::Elapsed;
 
 use crate::cluster::Cluster;
 
@@ -96,11 +97,34 @@ pub async fn full_status(
     route: Route<'_>,
     limit: Duration,
 ) -> Result<FullStatus, String> {
+    request_status(cluster, route, limit, FIRST_REQUEST).await
+}
+
+/// Like [`full_status`], but asks for a [short status](Status::SHORT_REQUEST), which stays small in
+/// an old cluster. Use this unless you need the vector's entries.
+///
+/// # Errors
+/// A description of why there is no answer.
+pub async fn short_status(
+    cluster: &Cluster,
+    route: Route<'_>,
+    limit: Duration,
+) -> Result<FullStatus, String> {
+    request_status(cluster, route, limit, Status::SHORT_REQUEST).await
+}
+
+/// Sends a status request with this ID, and collects the parts of the answer.
+async fn request_status(
+    cluster: &Cluster,
+    route: Route<'_>,
+    limit: Duration,
+    request: RequestId,
+) -> Result<FullStatus, String> {
     let mut rooms = Vec::new();
     let mut files: Option<FileStatus> = None;
     let mut incomplete_files: Option<IncompleteFiles> = None;
     let mut network: Option<NetworkStatus> = None;
-    let request = Request::Status(Plain { request: FIRST_REQUEST });
+    let request = Request::Status(Plain { request });
     run_query(cluster, route, limit, &[request], |item| {
         // The details arrive as updates, before the status is complete.
         if let Item::Fact(update) = &item {
@@ -342,7 +366,10 @@ async fn send_and_read_answer<T>(
     // A path with a long round trip gets more time.
     let extended_limit = chatty_net::endpoint::patience(connection.min_rtt(), limit);
     loop {
-        let read = tokio::time::timeout(extended_limit, reader.next()).await.map_err(timed_out)?;
+        // QUIC's count includes data that waits behind a lost packet, but no keep-alives.
+        let progress = || connection.stats().frame_rx.stream;
+        let read =
+            timeout_if_stalled(extended_limit, progress, reader.next()).await.map_err(timed_out)?;
         let frame =
             read.map_err(|error| error.to_string())?.ok_or("the server ended the session")?;
 
@@ -375,6 +402,22 @@ async fn send_and_read_answer<T>(
     }
 }
 
+/// Awaits `work`, and gives up once the counter `progress` has not changed for a whole `limit`.
+async fn timeout_if_stalled<T>(
+    limit: Duration,
+    mut progress: impl FnMut() -> u64,
+    work: impl Future<Output = T>,
+) -> Result<T, Elapsed> {
+    let mut work = std::pin::pin!(work);
+    loop {
+        let progress_before = progress();
+        let result = tokio::time::timeout(limit, &mut work).await;
+        if result.is_ok() || progress() == progress_before {
+            return result;
+        }
+    }
+}
+
 /// Dials the server or its relay, and sends the query. Returns the connection and both halves of
 /// its stream. The caller has to keep the writer, because the server stops answering a direct query
 /// when the stream ends.
@@ -394,7 +437,8 @@ async fn open_query(
     // requests.
     if let Route::Through(_, server) = route {
         let query = if let [Request::Verify(_)] = requests { "verify" } else { "status" };
-        let relay = serde_json::json!({ "do": "relay", "server": server, "query": query });
+        let is_short = requests == [Request::Status(Plain { request: Status::SHORT_REQUEST })];
+        let relay = serde_json::json!({ "do": "relay", "server": server, "query": query, "short": is_short });
         send.write_all(relay.to_string().as_bytes()).await.map_err(|error| error.to_string())?;
         send.finish().map_err(|error| error.to_string())?;
         return Ok((connection, FrameWriter::new(send), FrameReader::new(receive)));
@@ -421,4 +465,26 @@ fn push_requests(writer: &mut FrameWriter, requests: &[Request]) -> Result<(), S
 /// busy.
 fn retry_delay(refused: &Refused) -> Option<Duration> {
     (refused.code == Code::Busy).then(|| Duration::from_millis(refused.retry_ms.into()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn slow_answer_times_out_only_if_it_stalls() {
+        let limit = Duration::from_millis(1);
+
+        // The answer is complete only after several limits have passed.
+        let (sender, mut counts) = tokio::sync::watch::channel(0_u64);
+        let progress = || {
+            sender.send_modify(|count| *count += 1);
+            *sender.borrow()
+        };
+        let answer = async { counts.wait_for(|count| *count >= 10).await.is_ok() };
+        assert!(timeout_if_stalled(limit, progress, answer).await.unwrap());
+
+        let silence = std::future::pending::<()>();
+        assert!(timeout_if_stalled(limit, || 7, silence).await.is_err());
+    }
 }

@@ -57,7 +57,13 @@ pub enum Request {
     JoinSite { site: Site, request: JoinRequest },
     /// Pass a query on to `server`, to which this server has a link. The response is not JSON, but
     /// the frames that `server` sends to a client.
-    Relay { server: ServerName, query: relay::Query },
+    Relay {
+        server: ServerName,
+        query: relay::Query,
+        /// Whether a short status is enough. An older server ignores this, and relays a whole one.
+        #[serde(default)]
+        short: bool,
+    },
     /// Check that a new member can be reached, by connecting to it. The member is named by its
     /// [`JoinRequest::proof`].
     DialBack { proof: Secret },

@@ -6,7 +6,6 @@
 use std::time::Duration;
 
 use bytes::BufMut as _;
-use chatty_core::id::RequestId;
 use chatty_core::session::{Item, LinkState, Plain, Request, ServerState, Status};
 use chatty_core::wire::Wire as _;
 use chatty_net::{Endpoint, FrameReader, FrameWriter, Trust};
@@ -100,8 +99,7 @@ async fn query(endpoint: &Endpoint, trust: &Trust, addr: &str) -> Option<ServerS
     let mut writer = FrameWriter::new(send);
     let mut reader = FrameReader::new(receive);
 
-    // This is the only request on the connection, so any ID will do.
-    let request = Request::Status(Plain { request: RequestId(1) });
+    let request = Request::Status(Plain { request: Status::SHORT_REQUEST });
     let mut body = Vec::new();
     request.encode_body(&mut body);
 

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use chatty_core::id::{RequestId, ServerName};
-use chatty_core::session::{Code, Item, Plain, Refused, Request};
+use chatty_core::session::{Code, Item, Plain, Refused, Request, Status};
 use chatty_net::{Endpoint, Fingerprint, SendStream, Trust};
 use chatty_runtime::links::Gates;
 use chatty_runtime::transport::encode::encode;
@@ -58,9 +58,12 @@ impl Relay {
         authority: Fingerprint,
         server: &ServerName,
         query: Query,
+        is_short: bool,
         caller: &mut SendStream,
     ) {
-        let Err(error) = self.try_forward(authority, server, query, caller).await else { return };
+        let Err(error) = self.try_forward(authority, server, query, is_short, caller).await else {
+            return;
+        };
         let refused = Refused {
             request: REQUEST_ID,
             code: Code::NotReady,
@@ -92,6 +95,7 @@ impl Relay {
         authority: Fingerprint,
         server: &ServerName,
         query: Query,
+        is_short: bool,
         caller: &mut SendStream,
     ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
         let address = self.gates.linked().get(server).copied().ok_or("it is not linked")?;
@@ -108,6 +112,7 @@ impl Relay {
         // `Plain` is the body of a request that has no arguments.
         let plain = Plain { request: REQUEST_ID };
         let request = match query {
+            Query::Status if is_short => Request::Status(Plain { request: Status::SHORT_REQUEST }),
             Query::Status => Request::Status(plain),
             Query::Verify => Request::Verify(plain),
         };

@@ -122,9 +122,9 @@ impl Enrolments {
             Request::JoinSite { site, request } => {
                 self.join(request, Some(site), connection.remote_address(), caller).await
             }
-            Request::Relay { server, query } => {
+            Request::Relay { server, query, short } => {
                 let authority = self.authority()?;
-                self.relay.forward(authority.fingerprint(), &server, query, caller).await;
+                self.relay.forward(authority.fingerprint(), &server, query, short, caller).await;
                 Ok(String::new())
             }
             Request::DialBack { proof } => self.dial_back(disk_of(&proof)).await,

@@ -120,6 +120,7 @@ wire! {
         /// - Cost: 10
         11 => Who(Raw),
         /// Get the server's view of the cluster. Works without `Attach`.
+        /// With the request ID 2^64 - 1, old logs are combined in one entry of the vector.
         /// - Response: `Status`
         /// - Cost: 20
         12 => Status(Plain),

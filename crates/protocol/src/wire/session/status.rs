@@ -29,7 +29,8 @@ pub struct Status {
     pub standing: DiskHealth,
     /// The link to each server that this one should be connected to, even if that link is down.
     pub links: Vec<LinkStatus>,
-    /// The events on the server's disk.
+    /// The events on the server's disk. A [short status](Self::SHORT_REQUEST) lists only the newest
+    /// logs.
     pub vector: Vector,
     /// A summary of each room's timeline.
     pub rooms: Vec<RoomDigest>,
@@ -44,6 +45,16 @@ pub struct Status {
     /// When the server's certificate expires, in Unix milliseconds. It is `None` until the server's
     /// networking code has passed that time to the core.
     pub certificate_ends_ms: Option<u64>,
+}
+
+impl Status {
+    /// The request ID that asks for a *short status*, whose size doesn't grow with the number of
+    /// logs. Its vector has only the newest logs, and one entry with the origin 0 that counts the
+    /// events of all others. So only the vector's sum is meaningful.
+    ///
+    /// This is an ID instead of a new request so that it works with every server: one before
+    /// version 0.6.0 answers with the whole vector, which has the same sum.
+    pub const SHORT_REQUEST: RequestId = RequestId(u64::MAX);
 }
 
 /// The progress of a check of the server's disk. It is sent about once a second, and at the end.

@@ -121,7 +121,8 @@ async fn query_server(cluster: Cluster, address: String) -> Result<ServerReport,
     // Either the server is down, or it is too old for the health query. Old servers do answer the
     // status query. If that succeeds, repeat the health query, because a current server may just
     // have started.
-    let status = query::status(&cluster, &address, TIMEOUT).await?;
+    let status =
+        query::short_status(&cluster, query::Route::Direct(&address), TIMEOUT).await?.status;
     if let Some(report) = query_health(&cluster, &address).await {
         return Ok(report);
     }

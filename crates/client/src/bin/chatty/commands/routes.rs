@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chatty_client::Cluster;
-use chatty_client::query::{FullStatus, Route, full_status};
+use chatty_client::query::{FullStatus, Route, short_status};
 use chatty_protocol::session::LinkState;
 use chatty_protocol::types::strings::calendar::utc_minute;
 
@@ -37,7 +37,7 @@ pub async fn discover(cluster: &Cluster, skips_away: bool) -> (Cluster, Vec<Stri
     // Try the configured addresses before the discovered ones, because they lead to the user's own
     // site. What counts is which servers are away as seen from there.
     for (_name, address) in named_addresses(cluster).chain(named_addresses(&current)) {
-        let Ok(answer) = full_status(cluster, Route::Direct(&address), TIMEOUT).await else {
+        let Ok(answer) = short_status(cluster, Route::Direct(&address), TIMEOUT).await else {
             continue;
         };
 

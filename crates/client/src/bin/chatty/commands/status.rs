@@ -14,7 +14,7 @@
 
 use std::time::Duration;
 
-use chatty_client::query::{FullStatus, Route, full_status};
+use chatty_client::query::{FullStatus, Route, full_status, short_status};
 use chatty_client::{Cluster, sanitize};
 use chatty_protocol::features::admin::file_status::FileStatus;
 use chatty_protocol::features::admin::sites::{LinkDetails, NetworkStatus};
@@ -97,7 +97,7 @@ impl ServerObject {
 
 /// Queries all servers, and returns a description of each without colours, in configuration order.
 pub async fn texts(cluster: &Cluster) -> Vec<String> {
-    query_all(cluster).await.iter().map(|object| object.format(Paint::None)).collect()
+    query_all(cluster, Logs::Summed).await.iter().map(|object| object.format(Paint::None)).collect()
 }
 
 /// Each known server's name and address. A seed is a server of which only the address is known, so
@@ -108,13 +108,35 @@ pub fn named_addresses(cluster: &Cluster) -> impl Iterator<Item = (String, Strin
     named.chain(seeds)
 }
 
+/// What the output says about a server's logs, of which an old cluster has many.
+#[derive(Clone, Copy)]
+enum Logs {
+    /// JSON lists them all.
+    Listed,
+    /// Text only gives the total number of events.
+    Summed,
+}
+
+/// Requests the smallest status that is enough for the output.
+async fn query_one(
+    cluster: &Cluster,
+    route: Route<'_>,
+    limit: Duration,
+    logs: Logs,
+) -> Result<FullStatus, String> {
+    match logs {
+        Logs::Listed => full_status(cluster, route, limit).await,
+        Logs::Summed => short_status(cluster, route, limit).await,
+    }
+}
+
 /// Queries all servers at once. If one doesn't answer, tries to reach it through another site.
-async fn query_all(cluster: &Cluster) -> Vec<ServerObject> {
+async fn query_all(cluster: &Cluster, logs: Logs) -> Vec<ServerObject> {
     let mut queries = Vec::new();
     for (name, address) in named_addresses(cluster) {
         let cluster = cluster.clone();
         let target = address.clone();
-        let query = async move { full_status(&cluster, Route::Direct(&target), TIMEOUT).await };
+        let query = async move { query_one(&cluster, Route::Direct(&target), TIMEOUT, logs).await };
         queries.push((name, address, tokio::spawn(query)));
     }
 
@@ -134,7 +156,7 @@ async fn query_all(cluster: &Cluster) -> Vec<ServerObject> {
         if answer.is_err()
             && let Some((route, timeout)) = routes.through(&name)
         {
-            answer = full_status(cluster, route, timeout).await;
+            answer = query_one(cluster, route, timeout, logs).await;
         }
         objects.push(ServerObject::new(name, address, answer));
     }
@@ -184,7 +206,8 @@ pub async fn run(
 /// Queries all servers, prints the status of each, and returns their reports.
 async fn query_and_print(cluster: &Cluster, out: Printer) -> Result<Vec<ServerReport>, Trouble> {
     let mut servers = Vec::new();
-    for object in query_all(cluster).await {
+    let logs = if out.is_json() { Logs::Listed } else { Logs::Summed };
+    for object in query_all(cluster, logs).await {
         out.print(&object, |paint| object.format(paint))?;
         servers.push(object.server);
     }

@@ -291,7 +291,7 @@ async fn query_statuses(
         }
 
         let (route, timeout) = route_to(routes, &name, &address);
-        let response = query::full_status(cluster, route, timeout);
+        let response = query::short_status(cluster, route, timeout);
         match waiting::with_notice(&format!("{name} does not answer yet"), response).await {
             Ok(answer) => {
                 // Only a server that was reached directly can pass queries on to others.

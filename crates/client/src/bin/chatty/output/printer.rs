@@ -97,6 +97,11 @@ impl Printer {
         }
     }
 
+    /// Whether the output is JSON.
+    pub fn is_json(self) -> bool {
+        self.format == OutputFormat::Json
+    }
+
     /// Prints one result: `object` if the format is JSON, and otherwise the line that `as_text`
     /// returns.
     pub fn print<T: serde::Serialize>(

@@ -20,13 +20,26 @@ use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::request::refuse::busy;
 use crate::node::Node;
 use crate::store::RoomChecksum;
-use crate::types::id::{RequestId, RoomId, ServerName, SessionId};
+use crate::types::id::{Log, Origin, RequestId, RoomId, ServerName, SessionId};
 use crate::types::time::Now;
+use crate::types::vector::Vector;
 use crate::wire::session::{Item, LinkState, LinkStatus, RoomDigest, RoomInfo, Status};
 
 /// The name under which the status lists the combined digest of all direct conversations and all
 /// rooms that it doesn't name. No room can have this name.
 const COMBINED_DIGEST_NAME: &str = "direct messages";
+/// How many logs a short status lists by themselves.
+const SHORT_STATUS_LOGS_MAX: usize = 16;
+/// The log under which a short status counts the events of all other logs.
+const COMBINED_LOG: Log = Log::of(Origin::new(0));
+
+/// The vector of a [short status](Status::SHORT_REQUEST). It has the same sum as `whole`.
+fn short_vector(whole: &Vector) -> Vector {
+    let mut short = whole.newest(SHORT_STATUS_LOGS_MAX);
+    let omitted_events = whole.ahead_of(&short);
+    short.raise(COMBINED_LOG, omitted_events);
+    short
+}
 
 impl Chat {
     /// Charges this many entries to the server-wide rate limit for lists. Returns `false` if the
@@ -92,6 +105,10 @@ impl Chat {
             node.members().others().filter(|server| node.members().links_with(&server.name));
         let links = expected_peers.map(|server| self.link_status(node, &server.name)).collect();
 
+        let durable: &Vector = node.broadcast.durable();
+        let vector =
+            if request == Status::SHORT_REQUEST { short_vector(durable) } else { durable.clone() };
+
         // `me.slot` is this server's name, and `me.server` is the ID of its disk.
         Status {
             request,
@@ -101,7 +118,7 @@ impl Chat {
             state: node.reported_state(),
             standing: node.broadcast.disk_health(),
             links,
-            vector: (**node.broadcast.durable()).clone(),
+            vector,
             rooms: Vec::new(),
             more: false,
             lag: node.broadcast.lag(),

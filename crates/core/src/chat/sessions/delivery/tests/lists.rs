@@ -6,10 +6,10 @@ use crate::chat::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
 use crate::store::register::{Register, RegisterKey};
-use crate::store::{LoadedState, RoomChecksum};
-use crate::types::id::{AccountId, LinkId, Mid, Origin, RequestId, RoomId, SessionId};
+use crate::store::{LoadedLog, LoadedState, RoomChecksum};
+use crate::types::id::{AccountId, LinkId, Log, Mid, Origin, RequestId, RoomId, SessionId};
 use crate::types::time::{Hlc, Key};
-use crate::wire::session::{Code, Item, LinkState, Mode, Plain, Request};
+use crate::wire::session::{Code, Item, LinkState, Mode, Plain, Request, Status};
 
 /// How many requests are accepted at once before the server responds as busy.
 fn taken(world: &mut World, id: SessionId, make_request: fn(RequestId) -> Request) -> usize {
@@ -80,6 +80,31 @@ fn status_reports_peers_and_session_count() {
         status.links.iter().map(|link| (link.server.as_str(), link.state)).collect();
     assert_eq!(links, [("s2", LinkState::Down), ("s3", LinkState::Up)]);
     assert_eq!(status.sessions, 2, "one has not said who it is");
+}
+
+#[test]
+fn short_status_counts_all_events_without_listing_all_logs() {
+    let ended_log = |number| LoadedLog {
+        log: Log::of(Origin::new(number)),
+        upto: 3,
+        chain: 1,
+        hlc: Hlc::at_ms(5),
+    };
+    let loaded =
+        LoadedState { logs: (1001..=2000).map(ended_log).collect(), ..LoadedState::default() };
+    let mut world = world_of(Limits::default(), 1, &loaded);
+    let caller = world.session();
+    let whole = world.status(caller).vector;
+    assert!(whole.len() >= 1000);
+
+    world.submit(caller, Request::Status(Plain { request: Status::SHORT_REQUEST }));
+    let received = world.take(caller);
+    let Some(Item::Status(short)) = received.first().map(|item| &**item) else {
+        panic!("no status: {received:?}")
+    };
+    assert_eq!(short.vector.len(), 17);
+    let events: u64 = whole.iter().map(|(_, upto)| upto).sum();
+    assert_eq!(short.vector.iter().map(|(_, upto)| upto).sum::<u64>(), events);
 }
 
 #[test]
