@@ -65,7 +65,7 @@ use crate::operator::{self, OperatorContext};
 use crate::previews::Previews;
 use crate::purge::{self, LocalPurge, PurgeBoard, PurgeCommand};
 use crate::push::PushSender;
-use crate::runtime::crash_loop;
+use crate::runtime::crash_loop::{self, Wait};
 use crate::runtime::salvage;
 use crate::runtime::signals::Signals;
 use crate::runtime::stored_settings;
@@ -174,9 +174,15 @@ fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), 
         let signals = Signals::install()?;
 
         // The operator may fix the cause of the crashes in the configuration during the wait.
-        let has_waited = crash_loop::wait(&config.data).await;
-        let config =
-            if has_waited { config::load(&config.file).map_err(CheckError::from)? } else { config };
+        let wait = crash_loop::wait(&config.data).await;
+        let (config, _waiting_lock) = match wait {
+            Wait::Skipped => (config, None),
+            Wait::Over(lock) => (config::load(&config.file).map_err(CheckError::from)?, Some(lock)),
+            Wait::Cancelled => {
+                tracing::info!("stopped while waiting to start");
+                return Ok(());
+            }
+        };
 
         let data = config.data.clone();
         let mut server = start_when_bindable(config, web_files).await?;

@@ -57,3 +57,31 @@ fn server_that_keeps_crashing_waits_until_it_is_told_not_to() {
     system::succeed(&mut server.command(&["start"])).unwrap();
     assert_eq!(server.log().matches("keeps crashing").count(), waits_before);
 }
+
+#[test]
+fn commands_find_stop_and_wake_a_waiting_server() {
+    let cluster = TestCluster::stopped(1);
+    let mut server = cluster.server("s1");
+    let record = server.data().join("crashes.json");
+    start_and_kill(&mut server);
+
+    fs::write(&record, r#"{"crashes": 100}"#).unwrap();
+    start_waiting(&mut server);
+    let status = system::succeed(&mut server.command(&["status"])).unwrap_err();
+    assert!(status.contains("is waiting after repeated crashes"), "{status}");
+    system::succeed(&mut server.command(&["stop"])).unwrap();
+    assert!(server.wait().unwrap().success());
+
+    for command in ["start", "restart"] {
+        fs::write(&record, r#"{"crashes": 100}"#).unwrap();
+        start_waiting(&mut server);
+        let output = server.command(&[command]).output().unwrap();
+        let report = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{report}");
+        assert!(report.contains("was waiting after repeated crashes"), "{report}");
+
+        // The process that was waiting is the one that runs the server.
+        server.check_running().unwrap();
+        server.stop().unwrap();
+    }
+}

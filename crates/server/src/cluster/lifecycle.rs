@@ -19,6 +19,7 @@ use chatty_core::id::ServerName;
 use chatty_runtime::store::roster_file;
 use chatty_services::control::{self, ControlError, LinkSummary, OnTimeout};
 use chatty_services::identity::authority;
+use chatty_services::runtime::crash_loop::WaitingProcess;
 use chatty_services::system::console::{print_err, print_out};
 use chatty_services::{check, config};
 
@@ -57,6 +58,12 @@ pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
     if let Err(error) = control::listen_address(&config) {
         let ControlError::NotRunning { .. } = error else { return Err(error.into()) };
         let dir_option = Home::of(file)?.map(|home| home.dir_option()).unwrap_or_default();
+        if WaitingProcess::find(&config.data).is_some() {
+            return Err(format!(
+                "{name} is waiting after repeated crashes; start it now with `chatty-server start{dir_option}`"
+            )
+            .into());
+        }
         return Err(format!(
             "{name} is not running; start it with `chatty-server start{dir_option}`"
         )
@@ -269,6 +276,7 @@ pub(crate) fn stop(file: &Path) -> Outcome {
     }
 
     let config = config::load(file)?;
+    service::cancel_wait(&config)?;
     match control::drain(&config, DRAIN_LIMIT, OnTimeout::Stop, |_| {}) {
         Ok(_) | Err(ControlError::NotRunning { .. }) => {
             Ok(print_out(format!("{} is stopped.", config.name))?)

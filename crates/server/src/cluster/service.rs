@@ -21,7 +21,7 @@ use chatty_runtime::system::files::{self, FileError, Readable};
 use chatty_services::config::{self, Config};
 use chatty_services::control::{self, ControlError, OnTimeout};
 use chatty_services::data_dir::{self, DataDirError};
-use chatty_services::runtime::crash_loop;
+use chatty_services::runtime::crash_loop::{self, WaitingProcess};
 use chatty_services::system::console::{print_err, warn_of_quick_build};
 use nix::unistd::User;
 
@@ -109,6 +109,9 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
 
     let config = config::load(&home.config_file())?;
     let log = home.dir.join("log");
+
+    // This wakes a process that waits after crashes. A second one would compete with it.
+    let waiting = WaitingProcess::find(&config.data);
     crash_loop::forget(&config.data);
 
     // Only a background process is a child of this command.
@@ -118,6 +121,8 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
     } else if home.is_service {
         start_service()?;
         (None, format!("journalctl -u {NAME}"))
+    } else if waiting.is_some() {
+        (None, "the log of the process that was waiting".to_owned())
     } else {
         (Some(spawn(home, &log)?), log.display().to_string())
     };
@@ -132,14 +137,17 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
         }
 
         let has_serve_exited = home.is_served && !pause::is_served(&home.dir);
-        if began.elapsed() > START_LIMIT || has_serve_exited {
+        let has_woken_exited = waiting.as_ref().is_some_and(WaitingProcess::has_exited);
+        if began.elapsed() > START_LIMIT || has_serve_exited || has_woken_exited {
             return Err(format!("{name} did not start; see {log_location}").into());
         }
         std::thread::sleep(POLL_INTERVAL);
     }
 
     warn_of_quick_build();
-    if home.is_service {
+    if waiting.is_some() {
+        print_err(format!("{name} was waiting after repeated crashes, and has started now."));
+    } else if home.is_service {
         print_err(format!("Started {name} as the service {NAME}. Its log: {log_location}"));
     } else if home.is_served {
         print_err(format!("Started {name}."));
@@ -150,6 +158,22 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
         ));
     }
     Ok(config)
+}
+
+/// Ends the process that waits to start this server after repeated crashes, if there is one. If its
+/// wait has just ended, this returns once the server runs, so that the caller can stop it as usual.
+pub(super) fn cancel_wait(config: &Config) -> Outcome {
+    let Some(process) = WaitingProcess::find(&config.data) else { return Ok(()) };
+    let limit = if process.cancel()? { EXIT_LIMIT } else { START_LIMIT };
+
+    let began = Instant::now();
+    while !process.has_exited() && !is_running(config) {
+        if began.elapsed() > limit {
+            return Err(format!("{} is waiting to start, and did not stop", config.name).into());
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    Ok(())
 }
 
 /// The end of a log file, joined for an indented error message.

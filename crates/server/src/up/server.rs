@@ -25,7 +25,7 @@ use chatty_services::data_dir::{self, DataDir, DataDirError};
 use chatty_services::enrolment::adoption::store_authority;
 use chatty_services::identity::credentials;
 use chatty_services::init::{self, Adoption, Layout, ServerLayout};
-use chatty_services::runtime::crash_loop;
+use chatty_services::runtime::crash_loop::{self, WaitingProcess};
 use chatty_services::system::console::print_err;
 use rustix::process::Signal;
 
@@ -144,6 +144,12 @@ fn find_or_start(layout: &Layout, name: &ServerName) -> Result<State, UpError> {
         if process.is_paused() {
             process.signal(name.as_str(), Signal::CONT)?;
             print_err(format!("{name} was paused: resuming it"));
+        }
+        if let Ok(config) = config::load(&config_file)
+            && WaitingProcess::find(&config.data).is_some()
+        {
+            crash_loop::forget(&config.data);
+            print_err(format!("{name} was waiting after repeated crashes: starting it now"));
         }
         return Ok(State::Found(process));
     }

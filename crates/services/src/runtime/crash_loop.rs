@@ -6,7 +6,13 @@
 //! A crash leaves no time to record it. So each run counts itself as a crash in a file when it
 //! starts, and deletes that file when it stops cleanly or has stayed up for a while. The file holds
 //! no dates, so a wrong clock can't affect the wait. If the file is unusable, there is no wait.
+//!
+//! A waiting process has no control socket yet. Commands find it by a second file, on which it
+//! holds a lock until it exits. The process deletes that file when its wait ends. If a command
+//! deletes it first, the process exits instead of starting the server.
 
+use std::fs::{self, File};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -19,6 +25,7 @@ use crate::data_dir;
 use crate::system::systemd;
 
 const FILE: &str = "crashes.json";
+const WAITING_FILE: &str = "waiting.lock";
 /// This many crashes in a row cause no delay.
 const FREE_CRASHES: u32 = 10;
 /// The delay after one more crash. It doubles with each further one.
@@ -27,7 +34,7 @@ const DELAY_MAX: Duration = Duration::from_mins(10);
 /// Earlier crashes are forgotten once a run has lasted this long. It equals the longest delay, so
 /// that a server that crashes late adds logs no faster than one that crashes at once.
 const STABLE_AFTER: Duration = DELAY_MAX;
-/// How often a waiting server checks whether the file has been deleted.
+/// How often a waiting server checks whether one of the files has been deleted.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The contents of the file.
@@ -64,14 +71,67 @@ impl Record {
     }
 }
 
-/// Waits if the server in this data folder keeps crashing. Returns whether it has waited.
-pub(crate) async fn wait(data: &Path) -> bool {
+/// How [`wait`] has ended.
+pub(crate) enum Wait {
+    /// There was no wait.
+    Skipped,
+    /// The server may start. The caller must keep this locked file open for as long as it runs.
+    Over(File),
+    /// An operator has stopped the server.
+    Cancelled,
+}
+
+/// Another process, which was waiting to start its server when it was found.
+#[derive(Debug)]
+pub struct WaitingProcess {
+    path: PathBuf,
+    lock: File,
+}
+
+impl WaitingProcess {
+    /// Finds the process that waits to start the server in this data folder.
+    pub fn find(data: &Path) -> Option<Self> {
+        let path = data.join(WAITING_FILE);
+        let lock = File::open(&path).ok()?;
+
+        // A process that was killed leaves its file behind.
+        let process = Self { path, lock };
+        if process.has_exited() { None } else { Some(process) }
+    }
+
+    /// Whether the process has exited, during its wait or afterwards.
+    pub fn has_exited(&self) -> bool {
+        self.lock.try_lock_shared().is_ok()
+    }
+
+    /// Tells the process to exit. Returns `false` if it has begun to start its server meanwhile.
+    ///
+    /// # Errors
+    /// The file can't be deleted.
+    pub fn cancel(&self) -> Result<bool, FileError> {
+        match fs::remove_file(&self.path) {
+            Ok(()) => Ok(true),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
+            Err(error) => Err(FileError::new(&self.path, "deleting")(error)),
+        }
+    }
+}
+
+/// Creates and locks the file by which commands find this process.
+fn lock_waiting_file(path: &Path) -> io::Result<File> {
+    let file = File::options().create(true).truncate(false).write(true).open(path)?;
+    file.try_lock()?;
+    Ok(file)
+}
+
+/// Waits if the server in this data folder keeps crashing.
+pub(crate) async fn wait(data: &Path) -> Wait {
     let record = Record::read(data);
-    let Some(delay) = record.delay() else { return false };
+    let Some(delay) = record.delay() else { return Wait::Skipped };
 
     // If the server is running already, this process should report that at once.
     if data_dir::check_free(data).is_err() {
-        return false;
+        return Wait::Skipped;
     }
 
     // Without this mark, a restart could not end the wait. A disk that is too full for it takes no
@@ -79,8 +139,17 @@ pub(crate) async fn wait(data: &Path) -> bool {
     let marked = Record { has_waited: true, ..record };
     if let Err(error) = marked.write(data) {
         tracing::warn!("{error}");
-        return false;
+        return Wait::Skipped;
     }
+
+    let waiting_file = data.join(WAITING_FILE);
+    let lock = match as_owner_of(data, || lock_waiting_file(&waiting_file)) {
+        Ok(lock) => lock,
+        Err(error) => {
+            tracing::warn!("cannot lock {}: {error}", waiting_file.display());
+            return Wait::Skipped;
+        }
+    };
 
     let file = data.join(FILE);
     tracing::warn!(
@@ -95,10 +164,15 @@ pub(crate) async fn wait(data: &Path) -> bool {
     systemd::notify_ready();
 
     let deadline = tokio::time::Instant::now() + delay;
-    while tokio::time::Instant::now() < deadline && file.exists() {
+    while tokio::time::Instant::now() < deadline && file.exists() && waiting_file.exists() {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-    true
+
+    // Only one deletion can succeed, so this process and `stop` agree on which came first.
+    match fs::remove_file(&waiting_file) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Wait::Cancelled,
+        _ => Wait::Over(lock),
+    }
 }
 
 /// Counts the run that is starting as a crash, until [`forget`] is called. The caller must hold the
@@ -132,8 +206,6 @@ pub fn forget(data: &Path) {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-
     use super::*;
 
     fn seconds_after(crashes: u32) -> Option<u64> {
@@ -171,7 +243,7 @@ mod tests {
         let data = crashing_server();
         let interrupted = tokio::time::timeout(Duration::ZERO, wait(data.path())).await;
         assert!(interrupted.is_err());
-        assert!(!wait(data.path()).await);
+        assert!(matches!(wait(data.path()).await, Wait::Skipped));
 
         count_run(data.path());
         assert_eq!(Record::read(data.path()).delay(), Some(DELAY_MAX));
@@ -182,7 +254,7 @@ mod tests {
         let data = tempfile::tempdir().unwrap();
         for damaged in [&b""[..], b"{\"crashes\": 10", b"{\"crashes\": -1}", b"\xff\x00\xfe"] {
             fs::write(data.path().join(FILE), damaged).unwrap();
-            assert!(!wait(data.path()).await);
+            assert!(matches!(wait(data.path()).await, Wait::Skipped));
             count_run(data.path());
             assert_eq!(Record::read(data.path()).crashes, 1);
         }
@@ -193,6 +265,6 @@ mod tests {
         let data = crashing_server();
         // A write starts with a temporary file of this name, so the folder makes it fail.
         fs::create_dir(data.path().join(format!("{FILE}.new"))).unwrap();
-        assert!(!wait(data.path()).await);
+        assert!(matches!(wait(data.path()).await, Wait::Skipped));
     }
 }
