@@ -67,7 +67,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Accounts, rooms and memberships take over a quarter of the memory budget of {{ $labels.server }}."
+          summary: "Accounts, rooms, memberships and logs take over a quarter of the memory budget of {{ $labels.server }}."
           description: "Give the server more memory, and restart it."
 
       - alert: ChattyReplicationSlow

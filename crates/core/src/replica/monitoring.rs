@@ -23,6 +23,10 @@ use crate::types::id::{Log, ServerName};
 use crate::types::problem::{Findings, Problem};
 use crate::types::time::Now;
 
+/// The resident memory for one log, including what is known of it on each peer. This was measured
+/// with five servers and 55,000 logs.
+const BYTES_PER_LOG: u64 = 4096;
+
 impl Replica {
     /// Describes the state of replication, the disk and the clock.
     pub fn observe(&mut self, now: Now) -> Observation {
@@ -45,9 +49,11 @@ impl Replica {
         self.chat.state.sums().map(|(_, room_summary)| room_summary.messages).sum()
     }
 
-    /// Roughly how many bytes of memory the accounts, rooms, memberships and other registers take.
+    /// Roughly how many bytes of memory the accounts, rooms, memberships, other registers and logs
+    /// take.
     pub fn estimated_state_bytes(&self) -> u64 {
-        self.chat.state.estimated_bytes()
+        let logs = self.durable().len() as u64;
+        self.chat.state.estimated_bytes() + logs * BYTES_PER_LOG
     }
 
     /// The log that this server writes during its current run.

@@ -133,7 +133,7 @@ codes! {
     /// Over 90% of something else that is needed for storing is in use: accounts, rooms, direct conversations, inodes or open files.
     /// - What to do: Raise the limit that the problem names.
     LimitNear = "limit_near",
-    /// **Warning.** Accounts, rooms and memberships take over a quarter of the [memory budget](../operate/manual.md#memory).
+    /// **Warning.** Accounts, rooms, memberships and logs take over a quarter of the [memory budget](../operate/manual.md#memory).
     /// - What to do: Give the server more memory, and restart it.
     MemoryLow = "memory_low",
     /// The server's certificate expires within 30 days, or has expired. This only happens with an offline

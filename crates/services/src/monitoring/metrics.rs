@@ -287,7 +287,7 @@ impl Metrics {
             self.gauge("disk_reserve_bytes", help, disk.reserve);
         }
 
-        let help = "Estimated memory for accounts, rooms, memberships and read markers";
+        let help = "Estimated memory for accounts, rooms, memberships, read markers and logs";
         self.gauge("state_bytes", help, host.state_bytes);
         if let Some(budget) = host.memory_budget {
             let help = "Memory that the server may use. Absent if no limit is known";

@@ -1,7 +1,7 @@
 //! Finds the condition that the chat is growing too large for this server's memory.
 //!
-//! Accounts, rooms, memberships and read markers stay in memory, and a server never refuses them to
-//! stay within its budget. So the operator has to know in time.
+//! Accounts, rooms, memberships, read markers and logs stay in memory, and a server never
+//! refuses them to stay within its budget. So the operator has to know in time.
 
 use super::{Code, Host, MIB, Search};
 
@@ -15,7 +15,7 @@ impl Search<'_> {
         if host.state_bytes > budget / 4 {
             let me = self.me;
             let summary = format!(
-                "Accounts, rooms and memberships take over a quarter of the {} MiB of memory that {me} may use.",
+                "Accounts, rooms, memberships and logs take over a quarter of the {} MiB of memory that {me} may use.",
                 budget / MIB
             );
             let action = format!(

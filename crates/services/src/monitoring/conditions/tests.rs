@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
+use chatty_core::id::{Log, Origin};
 use chatty_core::kit::{self, WALL_MS};
-use chatty_core::store::LoadedState;
+use chatty_core::store::{LoadedLog, LoadedState};
 use chatty_core::types::problem::Problem;
 use chatty_core::types::roster::Roster;
+use chatty_core::types::time::Hlc;
 
 use super::*;
 use crate::monitoring::host::DiskSpace;
@@ -265,4 +267,21 @@ fn server_that_keeps_losing_its_only_peer_blames_neither_end() {
     };
     let problem = problem_after(flapping, "often_cut_off", 0);
     assert_eq!(problem.summary, "s1 and s2 keep losing contact with each other.");
+}
+
+#[test]
+fn logs_count_towards_the_memory_warning() {
+    let ended_log = |number| LoadedLog {
+        log: Log::of(Origin::new(number)),
+        upto: 1,
+        chain: 1,
+        hlc: Hlc::at_ms(5),
+    };
+    let loaded =
+        LoadedState { logs: (1001..=2000).map(ended_log).collect(), ..LoadedState::default() };
+    let server = kit::Server::new(kit::config(1, 3), &loaded, 1);
+    assert!(server.replica.estimated_state_bytes() >= 4_000_000);
+
+    let problem = problem_after(|_, host| host.state_bytes += 1, "memory_low", 0);
+    assert!(problem.summary.contains("logs"), "{problem:?}");
 }
