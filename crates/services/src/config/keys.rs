@@ -48,7 +48,7 @@ keys! {
         /// How many links push each new message to this server, or `"all"`.
         /// - Default: 2
         feeds,
-        /// A size such as `"192 MiB"`, to which [queues and caches](../operate/manual.md#memory) are fitted.
+        /// A size such as `"192 MiB"`, to which [queues and caches](../operate/manual.md#memory) are fitted. It must be at least 128 MiB.
         /// - Default: The container's limit, or half of the machine's memory
         memory,
         // A cluster setting, and then the sections.

@@ -384,8 +384,9 @@ impl<'a> Search<'a> {
     fn logs(&mut self, host: &Host) {
         if host.logs > MANY_LOGS {
             let summary = format!(
-                "The cluster has over {MANY_LOGS} logs, and each restart of a server can add one. \
-                 With many more, clients can't reconnect."
+                "The cluster has {} logs, and each restart of a server can add one. With about \
+                 55,000, clients can't connect.",
+                host.logs
             );
             let action = "Find the server that restarts so often, and fix the cause. Logs are never \
                           removed, so if they keep growing, export the chat and import it into a \

@@ -285,3 +285,9 @@ fn logs_count_towards_the_memory_warning() {
     let problem = problem_after(|_, host| host.state_bytes += 1, "memory_low", 0);
     assert!(problem.summary.contains("logs"), "{problem:?}");
 }
+
+#[test]
+fn warning_of_many_logs_gives_their_number() {
+    let problem = problem_after(|_, host| host.logs = 23_456, "many_logs", 0);
+    assert!(problem.summary.starts_with("The cluster has 23456 logs"), "{problem:?}");
+}
