@@ -37,6 +37,16 @@ pub(crate) fn url(config: &Config) -> Outcome<String> {
     })
 }
 
+/// What users type into a browser to reach a web app that listens on `port`.
+fn web_address(host: &str, port: Option<u16>, is_https: bool) -> String {
+    let (scheme, default_port) =
+        if is_https { ("https", super::install::HTTPS_PORT) } else { ("http", 80) };
+    match port {
+        Some(port) if port != default_port => format!("{scheme}://{host}:{port}"),
+        _ => host.to_owned(),
+    }
+}
+
 /// Tells the operator what is left to do so that browsers can reach a new server, and can fail over
 /// to it. That depends on where the server is, and on how its web app gets a certificate.
 pub(super) fn print_web_advice(config: &Config) -> Outcome {
@@ -47,13 +57,10 @@ pub(super) fn print_web_advice(config: &Config) -> Outcome {
     let site = view.and_then(|view| view.site_name(view.roster.named(name)?.disk));
 
     if let Some(site) = site {
-        let https_listener = config.web.listen.first().filter(|_| config.web.https.is_some());
-        let origin = match https_listener {
-            Some(listener) if listener.port() != super::install::HTTPS_PORT => {
-                format!("https://{host}:{}", listener.port())
-            }
-            _ => host.clone(),
-        };
+        // Behind a proxy, browsers don't use the listener's port.
+        let is_direct = config.web.https.is_some() || config.web.trusted_proxies.is_empty();
+        let port = config.web.listen.first().filter(|_| is_direct).map(std::net::SocketAddr::port);
+        let origin = web_address(&host, port, config.web.https.is_some());
         print_err(format!(
             "Users at {site} open the web app at {origin}. Their terminals use {}",
             url(config)?
@@ -246,4 +253,17 @@ pub(crate) fn set_site(
 ) -> Outcome {
     let site = super::options::site_of(site, is_voter);
     Ok(print_out(execute(config, RosterCommand::SetSite { name, site })?)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn web_address_has_the_port_unless_it_is_the_default() {
+        assert_eq!(web_address("ship", Some(22005), false), "http://ship:22005");
+        assert_eq!(web_address("ship", Some(8443), true), "https://ship:8443");
+        assert_eq!(web_address("ship", Some(443), true), "ship");
+        assert_eq!(web_address("ship", None, false), "ship");
+    }
 }
