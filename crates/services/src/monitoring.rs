@@ -16,7 +16,7 @@ mod addresses;
 mod code;
 mod conditions;
 mod host;
-pub(crate) mod losses;
+mod losses;
 mod memory;
 mod metrics;
 mod tracker;

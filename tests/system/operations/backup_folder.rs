@@ -55,8 +55,8 @@ fn restore_takes_missing_files_from_the_other_backups() {
 }
 
 #[test]
-fn lost_file_fails_the_drill_and_makes_scheduled_backups_partial() {
-    let (cluster, folder) = with_folder();
+fn lost_file_fails_the_drill_until_its_message_is_deleted() {
+    let (cluster, _) = with_folder();
     let server = cluster.server("s1");
     let ann = cluster.user("ann");
     let mid = ann.upload("lobby", &chatty_tests::random_file(cluster.folder(), "a.bin", 100));
@@ -76,10 +76,6 @@ fn lost_file_fails_the_drill_and_makes_scheduled_backups_partial() {
     assert!(warning.contains("uploaded in full are among them (1)"), "{done:?}");
     let refused = run(&cluster, &["recover", "--drill", "--from", &file]).unwrap_err();
     assert!(refused.contains("would lack files that were uploaded in full (1)"), "{refused}");
-
-    // No earlier backup has the file, so only its note shows that the chat had it.
-    run(&cluster, &["config", "set", "backup.folder", &folder]).unwrap();
-    wait_for_health(&cluster, 503, "backup_incomplete");
 
     ann.ok(&["delete-message", "lobby", &mid]);
     run(&cluster, &["backup", "--out", &file]).unwrap();

@@ -39,7 +39,6 @@ use crate::backup_status::{BackupStatus, Saved};
 use crate::config::Config;
 use crate::identity::new_keys;
 use crate::lineage::{Lineage, Recovery};
-use crate::monitoring::losses::Losses;
 
 /// How often the settings are checked.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -273,8 +272,8 @@ impl Schedule {
         Ok(Handle::current().block_on(inbox.request(can_do_better)) == Some(true))
     }
 
-    /// Whether the `new` backup lacks a file that the last complete one has. That backup must
-    /// be kept, because it may hold the only copy.
+    /// Whether the `new` backup lacks a file that the last complete one has. A backup doesn't say
+    /// why a file is missing, and a lost one must not pass for an unfinished upload.
     fn has_lost_files(&self, new: &Path) -> Result<bool, BackupError> {
         // A server outside the main site drops files that it can fetch again, so those aren't lost.
         let is_outside_main_site =
@@ -300,7 +299,6 @@ impl Schedule {
         &self,
         new: &Path,
         missing_files: u64,
-        config: &Config,
         inbox: &InboxSender,
     ) -> Result<bool, BackupError> {
         if missing_files == 0 {
@@ -316,11 +314,7 @@ impl Schedule {
         }
 
         // The server could not have had these files, but some of them may have existed earlier.
-        // An old loss only counts if a backup can undo it, or no backup would be complete again.
-        let (_file, losses) = Losses::open(&config.data);
-        let request = inbox.request(move |replica, now| losses.updated(replica, now).has_recent());
-        let has_recent_loss = Handle::current().block_on(request).unwrap_or(true);
-        Ok(self.has_lost_files(new)? || has_recent_loss)
+        self.has_lost_files(new)
     }
 
     /// Takes a backup, which is named as partial until it is known to be complete. Older backups
@@ -330,8 +324,7 @@ impl Schedule {
         let path = |is_partial| self.series.path(now_ms, is_partial, self.with_keys);
         let partial = path(true);
         let summary = backup(config, &Destination::open(&partial)?, self.with_keys)?;
-        let is_partial =
-            self.lacks_expected_files(&partial, summary.missing_files, config, inbox)?;
+        let is_partial = self.lacks_expected_files(&partial, summary.missing_files, inbox)?;
 
         let new = path(is_partial);
         fs::rename(&partial, &new)

@@ -23,7 +23,7 @@ const LOSSES_MAX: usize = 1000;
 
 /// The losses that this server has noticed, and that have not ended.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Losses {
+pub(super) struct Losses {
     noticed: Vec<Loss>,
 }
 
@@ -36,13 +36,13 @@ struct Loss {
 
 impl Losses {
     /// Reads the losses from a data folder, and returns them with the file to save them in.
-    pub(crate) fn open(data: &Path) -> (StateFile, Self) {
+    pub(super) fn open(data: &Path) -> (StateFile, Self) {
         let (file, losses) = StateFile::open::<Self>(data, FILE);
         (file, losses.unwrap_or_default())
     }
 
     /// Adds the replica's new losses, and forgets those that have ended.
-    pub(crate) fn updated(mut self, replica: &Replica, now: Now) -> Self {
+    pub(super) fn updated(mut self, replica: &Replica, now: Now) -> Self {
         // No file counts as lost while a server is unreachable, but that doesn't end a loss.
         let has_no_copy = |message: &Identity| {
             replica.file_state(now, message).is_some_and(|(_state, copies)| copies == 0)
@@ -52,7 +52,7 @@ impl Losses {
     }
 
     /// Whether a loss was first noticed within the last week.
-    pub(crate) fn has_recent(&self) -> bool {
+    pub(super) fn has_recent(&self) -> bool {
         self.has_recent_at(unix_ms(SystemTime::now()))
     }
 
