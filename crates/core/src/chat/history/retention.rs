@@ -534,10 +534,11 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
 
 /// Replaces the topics, keys and sections of deleted rooms by empty ones, as events with no author.
 fn clear_deleted_rooms(chat: &mut Chat, node: &mut Node, now: Now) {
-    // A deletion that is final has a cutoff, so its room is among these.
+    // A deletion is final once it has its cutoff.
+    let unfinished: BTreeMap<RoomId, u64> = chat.state.deletions_without_cutoff().collect();
     let rooms: Vec<RoomId> = (chat.state.cutoffs().map(|(room, ..)| room))
         .filter(|room| needs_clearing(&chat.state, *room))
-        .filter(|room| !chat.is_deletion_provisional(node, *room))
+        .filter(|room| !unfinished.contains_key(room))
         .filter(|room| chat.is_cutoff_setter(node, now, *room))
         .collect();
     for room in rooms {

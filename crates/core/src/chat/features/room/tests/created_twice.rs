@@ -466,8 +466,11 @@ fn deleted_room_is_hidden_at_once_and_erased_when_the_site_is_back() {
     assert!(cluster.servers.replicas[0].as_ref().unwrap().has_delayed_deletions());
 
     bring_site_back(&mut cluster);
-    cluster.pass(8000);
-    assert!(!cluster.is_stored(SECRET) && !cluster.is_stored("salaries"));
+
+    // Servers tell another site what they have only with their pings, every 25 seconds.
+    cluster.pass(60_000);
+    assert!(!cluster.is_stored(SECRET));
+    assert!(!cluster.is_stored("salaries"));
     assert!(cluster.converged().is_deleted(payroll()));
 }
 
