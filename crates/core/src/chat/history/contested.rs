@@ -54,7 +54,7 @@ impl Chat {
     pub(super) fn complete_deletions(&mut self, node: &mut Node, now: Now) -> bool {
         let mut is_any_waiting = false;
         for (room, cutoff_ms) in self.state.deletions_without_cutoff() {
-            if self.is_deletion_provisional(node, room) || node.refuses_writes().is_some() {
+            if self.is_deletion_provisional(node, room) || node.writable().is_err() {
                 is_any_waiting = true;
             } else if let Err(error) = write_cutoff(node, now, room, cutoff_ms) {
                 node.log(Severity::Error, error.into());
@@ -74,7 +74,7 @@ impl Chat {
     /// Settles a room that has marks, if it is deleted for good or none of its writes can be void.
     pub(super) fn settle_if_possible(&self, node: &mut Node, now: Now, room: RoomId) {
         let marks = self.state.creation_marks(room);
-        if marks.is_empty() || self.state.is_settled(room) || node.refuses_writes().is_some() {
+        if marks.is_empty() || self.state.is_settled(room) || node.writable().is_err() {
             return;
         }
 
