@@ -369,19 +369,25 @@ fn change_by_a_command_that_then_failed_is_reported_as_missing() {
 fn private_rooms_name_is_refused_at_a_server_that_does_not_know_the_room() {
     let cluster = TestCluster::up(3);
     let faults = Faults::prepare(&cluster);
-    let [ann, bob] = ["ann", "bob"].map(|nick| cluster.user(nick).on("s2"));
-    let cut_off = ["ann", "bob"].map(|nick| faults.user(nick).on("s1"));
+    let members = ["ann", "bob", "cal", "dov"];
+    let [ann, bob, cal, dov] = members.map(|nick| cluster.user(nick).on("s2"));
+    let cut_off = members.map(|nick| faults.user(nick).on("s1"));
     let eve = faults.user("eve").on("s1");
-    for user in [&ann, &bob, &eve] {
+    for user in [&ann, &bob, &cal, &dov, &eve] {
         user.ok(&["join", ROOM]);
     }
     ann.ok(&["new", "known", "--private"]);
     cluster.wait_converged();
 
-    faults.partition(&["s1", "ann", "bob", "eve"], &["s2", "s3"]);
+    faults.partition(&["s1", "ann", "bob", "cal", "dov", "eve"], &["s2", "s3"]);
     ann.ok(&["new", "board", "--private"]);
-    ann.ok(&["add", "board", "bob"]);
+    ann.ok(&["send", "board", "welcome"]);
+    for member in ["bob", "cal", "dov"] {
+        ann.ok(&["add", "board", member]);
+    }
     bob.ok(&["join", "board"]);
+    cal.ok(&["rooms"]);
+    dov.ok(&["history", "board"]);
 
     let assert_refused = || {
         for user in &cut_off {

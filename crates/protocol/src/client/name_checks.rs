@@ -2,7 +2,7 @@
 //!
 //! Such a server takes the name to be free. A message to it would create a public room, or reach
 //! one that someone else has created. So the client remembers the [`PrivateNames`] that it has
-//! used. Before it first uses one of them at a server, it *checks* that the server knows that room
+//! used or seen. Before it first uses one of them at a server, it *checks* that the server knows that room
 //! under that name. If not, everything that is addressed to the name fails.
 //!
 //! A server that passes the check resolves the name as usual. It knows whether the room has been
@@ -26,7 +26,9 @@ use crate::text;
 use crate::types::id::{Mid, RequestId, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::Time;
-use crate::wire::session::{Code, ErrorReason, NAME_CHECKS_SINCE, Target, by_id, id_and_name};
+use crate::wire::session::{
+    Code, ErrorReason, NAME_CHECKS_SINCE, Page, Target, by_id, id_and_name,
+};
 
 /// The maximum number of names whose check at the current server is remembered as passed.
 const PASSED_MAX: usize = 256;
@@ -120,6 +122,15 @@ impl Client {
             && let Some(name) = self.outbox.unresolved_name_of(mid).map(str::to_owned)
         {
             self.learn_name(now, &name, room);
+        }
+    }
+
+    /// Records the name by which a page of history was requested.
+    pub(super) fn learn_name_from_page(&mut self, now: Time, page: &Page) {
+        let Some(entry) = page.lines.first() else { return };
+        let names = self.requests.unresolved_names();
+        if let Some((_, name)) = names.iter().find(|(request, _)| *request == page.request) {
+            self.learn_name(now, name, entry.event.room);
         }
     }
 

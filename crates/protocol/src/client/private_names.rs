@@ -1,4 +1,4 @@
-//! The names of the private rooms that an account has used, which the application stores from one
+//! The names of the private rooms that an account has used or seen, which the application stores from one
 //! run to the next. `name_checks.rs` explains what they are for.
 
 use serde::{Deserialize, Serialize};
@@ -7,7 +7,7 @@ use crate::types::id::RoomId;
 use crate::types::strings::name::fold;
 
 /// The maximum number of names that are remembered.
-const NAMES_MAX: usize = 64;
+const NAMES_MAX: usize = 256;
 /// How long a name is remembered after it was learned. A room that was lost with a disk never
 /// arrives, and must not block its name for ever.
 const REMEMBERED_MS: u64 = 30 * 24 * 60 * 60 * 1000;

@@ -334,6 +334,7 @@ impl Client {
                 if self.rereads.expects(page.request) {
                     self.on_refetch_page(now, page);
                 } else {
+                    self.learn_name_from_page(now, &page);
                     page.lines.retain(|entry| !self.updates.is_deleted(entry));
                     self.answer(page.request, Answer::Page(page));
                 }
@@ -342,6 +343,9 @@ impl Client {
                 self.on_name_checked(list.request, None);
             }
             Item::Rooms(list) => {
+                for room in &list.rooms {
+                    self.learn_name(now, &room.name, room.id);
+                }
                 self.answer_part(list.request, list.more, Answer::Rooms(list));
             }
             Item::Participants(users) if self.lookups.contains_key(&users.request) => {
