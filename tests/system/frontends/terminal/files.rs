@@ -34,7 +34,9 @@ fn upload_outlives_its_server_and_is_saved_without_overwriting() {
     cluster.user("cid").on("s2").upload("lobby", &other);
     bob.wait_for_text("[file: later.bin, 10 B]");
     bob.wait_for_text("[file: sea chart.bin, 3 MB] for tonight");
-    bob.wait_for_absence("  upload");
+    bob.wait_until("the file is available", |screen| {
+        !screen.contains("  upload") && !screen.contains("not available")
+    });
     bob.send(&format!("/save {}", other.display()));
     bob.wait_for_text("exists");
     bob.press("C-c");
