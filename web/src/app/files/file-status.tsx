@@ -53,7 +53,7 @@ export function useStatus(
   if (state === "incomplete")
     return { text: author?.is_me ? t("files-attach-again") : t("files-unfinished") };
   if (state === "unreachable") return { text: t("files-unreachable") };
-  if (state === "lost") return { text: author?.is_me ? t("files-lost-own") : t("files-lost"), isError: true };
+  if (state === "lost") return { text: author?.is_me ? t("files-lost-own") : t("files-lost-other"), isError: true };
   return state === "stored" && author?.is_me ? { text: t("files-stored") } : null;
 }
 
