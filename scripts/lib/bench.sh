@@ -202,9 +202,9 @@ summarise() { jq -rs -L "$root/scripts/lib/jq" "include \"statistics\"; $1" "${@
 
 cpu_ms() { awk '{ print ($14 + $15) * 10 }' "/proc/${pids[${1:-0}]}/stat"; } # [INDEX]
 
-# A server's resident memory in KiB, once it uses under 5 % of a core, or after a minute. The default is the first server.
-idle_memory() { # [INDEX]
-  local index=${1:-0} before
+# A server's resident memory in KiB, once it uses under 5 % of a core, or after a minute.
+idle_memory_of() { # INDEX
+  local index=$1 before
   for _ in {1..60}; do
     before=$(cpu_ms "$index")
     sleep 1
@@ -212,6 +212,9 @@ idle_memory() { # [INDEX]
   done
   awk '/^VmRSS/ { print $2 }' "/proc/${pids[index]}/status"
 }
+
+# Likewise, for the first server.
+idle_memory() { idle_memory_of 0; }
 
 # The number of events that the most outdated search index lacks.
 index_lag() {
