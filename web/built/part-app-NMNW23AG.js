@@ -1,1 +1,0 @@
-import{t as a,u as b}from"./part-chunk-RY3IW4PE.js";import"./part-chunk-NKHVKFKJ.js";import"./part-chunk-KA3ZOA4L.js";import"./part-chunk-H3L77XRI.js";import"./part-chunk-VN6MBKKW.js";export{b as App,a as renderFirstScreen};
