@@ -380,9 +380,9 @@ fn private_rooms_name_is_refused_at_a_server_that_does_not_know_the_room() {
     cluster.wait_converged();
 
     faults.partition(&["s1", "ann", "bob", "cal", "dov", "eve"], &["s2", "s3"]);
-    ann.ok(&["new", "board", "--private"]);
+    ann.ok(&["group", "dov", "--name", "board"]);
     ann.ok(&["send", "board", "welcome"]);
-    for member in ["bob", "cal", "dov"] {
+    for member in ["bob", "cal"] {
         ann.ok(&["add", "board", member]);
     }
     bob.ok(&["join", "board"]);
