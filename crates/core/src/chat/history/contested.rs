@@ -71,7 +71,7 @@ impl Chat {
         }
     }
 
-    /// Settles a room that has marks, if it is deleted for good or none of its writes can be void.
+    /// Settles a room that has marks, if its deletion is final or none of its writes can be void.
     pub(super) fn settle_if_possible(&self, node: &mut Node, now: Now, room: RoomId) {
         let marks = self.state.creation_marks(room);
         if marks.is_empty() || self.state.is_settled(room) || node.writable().is_err() {

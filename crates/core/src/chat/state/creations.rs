@@ -106,7 +106,7 @@ impl Verdict {
         // The join policy follows the private creation in its log. The room is private even before
         // it arrives, or a user whose join was just voided could join again.
         let is_outdated = valid.and_then(Register::winner) < Some(key);
-        // Whoever opens the room reopens the records that they know. So this write was made without
+        // A user who opens the room reopens the records that they know. So this write was made without
         // knowing of the other private room, and must not open it.
         let opens_rival = self.has_rivals
             && matches!(valid, Some(Register::Feature { value, .. }) if *value != private);
