@@ -4,6 +4,7 @@
 pub mod add;
 pub mod conversation;
 pub mod defaults;
+mod deletion;
 pub mod directory;
 pub mod entry;
 pub mod export;

@@ -159,4 +159,7 @@ pub(crate) struct PrivateCreation {
     pub(crate) accepted: BTreeSet<Origin>,
     /// Whether a user who knew of a competing creation has made the room public again.
     pub(crate) is_reopened: bool,
+    /// Whether the room is being deleted. The record then yields to any that was made without
+    /// knowing of that, so that the deletion doesn't take another private room with it.
+    pub(crate) is_deleted: bool,
 }

@@ -14,7 +14,8 @@
 //! when the two registers are written.
 //!
 //! Making the room public again withdraws its private creation, unless a competing creation is known
-//! by then. In that case, what is void stays void.
+//! by then. In that case, what is void stays void. A private creation that is deleted yields to any
+//! other, and is then void like a public one.
 //!
 //! # Stored and effective values
 //!
@@ -122,11 +123,22 @@ impl Verdict {
 impl ReplicatedState {
     /// Whether some creation of a room is recorded as private.
     pub(crate) fn has_private_creation(&self, room: RoomId) -> bool {
-        self.private_creations(room).next().is_some()
+        self.private_records(room).next().is_some()
     }
 
-    /// The records of a room's private creations that are not withdrawn, each with its subject.
+    /// The records of a room's private creations that count, each with its subject. Those of a
+    /// deleted room count only if there is no other.
     pub(crate) fn private_creations(
+        &self,
+        room: RoomId,
+    ) -> impl Iterator<Item = (u128, Written<PrivateCreation>)> {
+        let has_survivor = self.private_records(room).any(|(_, record)| !record.value.is_deleted);
+        self.private_records(room)
+            .filter(move |(_, record)| !(has_survivor && record.value.is_deleted))
+    }
+
+    /// The records of a room's private creations that are not withdrawn.
+    fn private_records(
         &self,
         room: RoomId,
     ) -> impl Iterator<Item = (u128, Written<PrivateCreation>)> {

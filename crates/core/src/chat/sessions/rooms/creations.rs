@@ -114,7 +114,9 @@ impl Chat {
 
     /// Whether a creation that is not void here may be voided by a record that has not arrived.
     pub(crate) fn may_become_void(&self, node: &Node, room: RoomId, creation: Origin) -> bool {
-        let is_decided = self.state.has_private_creation(room) || self.state.is_settled(room);
+        let mut records = self.state.private_creations(room);
+        let is_decided =
+            records.any(|(_, record)| !record.value.is_deleted) || self.state.is_settled(room);
         let may_lack_record = !self.is_known_everywhere(node, room, creation)
             || node.broadcast.is_behind_any_server();
         !is_decided && may_lack_record
@@ -266,6 +268,25 @@ impl RequestContext<'_> {
         creation.is_some_and(|creation| self.chat.may_become_void(self.node, room, creation))
     }
 
+    /// Whether some server may not know of the creation under which this one writes to a room.
+    pub(crate) fn is_creation_unknown_elsewhere(&self, room: RoomId) -> bool {
+        let creation = self.chat.own_creation(self.node, room);
+        !self.chat.state.is_settled(room)
+            && creation.is_some_and(|own| !self.chat.is_known_everywhere(self.node, room, own))
+    }
+
+    /// Updates the records of a room that is about to be deleted, so that they yield to a competing
+    /// private creation.
+    pub(crate) fn yield_private_creations(&mut self, room: RoomId) -> Result<(), Refusal> {
+        let records: Vec<_> = self.chat.state.private_creations(room).collect();
+        for (log, record) in records {
+            let deleted = PrivateCreation { is_deleted: true, ..record.value };
+            let author = Author::without_session(self.account());
+            self.change_as(author, registers::private_creation(room, log), &Some(deleted))?;
+        }
+        Ok(())
+    }
+
     /// Updates the records of a room that is about to be made public. If no competing creation is
     /// known, they are withdrawn, so that the room meets one as the public room that it is.
     pub(crate) fn reopen_private_creations(&mut self, room: RoomId) -> Result<(), Refusal> {
@@ -310,6 +331,7 @@ impl RequestContext<'_> {
             name: name.clone(),
             accepted,
             is_reopened: false,
+            is_deleted: false,
         };
 
         // Only the join policy carries the request's ID, by which a retry is recognized.

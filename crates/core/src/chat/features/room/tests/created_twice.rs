@@ -434,13 +434,17 @@ fn bring_site_back(cluster: &mut Cluster) {
 
 #[test]
 fn private_room_survives_the_strangers_deletion() {
-    for is_eve_first in [true, false] {
+    for (is_eve_first, eves_policy) in
+        [(true, Door::Open), (false, Door::Open), (true, Door::Invited), (false, Door::Invited)]
+    {
         let (mut cluster, ann, eve) = with_site_away();
         for creator in if is_eve_first { [&eve, &ann] } else { [&ann, &eve] } {
             joins(&mut cluster, creator);
         }
         cluster.succeeds(&ann, &set_policy(Door::Invited));
         cluster.send(&ann, &room(NAME), SECRET);
+        cluster.succeeds(&eve, &set_policy(eves_policy));
+        cluster.send(&eve, &room(NAME), "soon deleted");
         cluster.succeeds(&eve, &DeleteRoom { room: payroll() });
         erase(&mut cluster);
         bring_site_back(&mut cluster);
@@ -449,8 +453,39 @@ fn private_room_survives_the_strangers_deletion() {
         let state = cluster.converged();
         assert_members(&state, &[&ann]);
         assert_eq!(state.find(NAME), Some(payroll()));
-        assert!(cluster.history(&ann, &room(NAME)).contains(SECRET));
+        let history = cluster.history(&ann, &room(NAME));
+        assert!(history.contains(SECRET) && !history.contains("soon deleted"), "{history}");
     }
+}
+
+#[test]
+fn deleting_a_room_that_a_site_has_not_heard_of_erases_all_its_messages_at_once() {
+    let (mut cluster, _, eve) = with_site_away();
+    joins(&mut cluster, &eve);
+    for number in 0..300 {
+        cluster.send(&eve, &room(NAME), &format!("{SECRET} {number}"));
+        cluster.pass(200);
+    }
+    cluster.succeeds(&eve, &DeleteRoom { room: payroll() });
+    erase(&mut cluster);
+
+    assert!(!cluster.is_stored(SECRET));
+}
+
+#[test]
+fn deleted_private_room_stays_deleted_and_admits_no_stranger() {
+    let (mut cluster, stranger, founder) = with_site_away();
+    joins(&mut cluster, &stranger);
+    joins(&mut cluster, &founder);
+    cluster.succeeds(&founder, &set_policy(Door::Invited));
+    cluster.succeeds(&founder, &DeleteRoom { room: payroll() });
+    bring_site_back(&mut cluster);
+    cluster.pass(60_000);
+
+    let state = cluster.converged();
+    assert!(state.is_deleted(payroll()));
+    assert_eq!(state.founder(payroll()), Some(founder.account));
+    assert_eq!(state.deletions_without_cutoff().count(), 0);
 }
 
 #[test]
