@@ -7,8 +7,9 @@
 //! function of the expected type decodes, returning `None` for any other update. A direct query is
 //! retried while the server is busy.
 //!
-//! `limit` is always the timeout for connecting, and then for a silence of the server. An answer
-//! that keeps arriving may take longer. Errors are texts for the user.
+//! `limit` is always the timeout for a silence of the server. A handshake that the server has begun
+//! to answer may take longer, and so may an answer that keeps arriving. Errors are texts for the
+//! user.
 
 use std::time::Duration;
 
@@ -359,12 +360,18 @@ async fn send_and_read_answer<T>(
 ) -> Result<T, String> {
     let timed_out = |_| format!("no answer in {} s", limit.as_secs_f64());
     let began = tokio::time::Instant::now();
-    let opening = open_query(endpoint, trust, route, limit, requests);
-    let opened = tokio::time::timeout(limit, opening).await.map_err(timed_out)?;
-    let (connection, mut writer, mut reader) = opened?;
+
+    // The dial has its own timeouts, which grow on a slow path once the server has answered.
+    let (Route::Direct(addr) | Route::Through(addr, _)) = route;
+    let dialled = endpoint.dial_name_with_lookup_limit(addr, trust, limit).await;
+    let (_, connection) = dialled.map_err(|error| error.to_string())?;
 
     // A path with a long round trip gets more time.
     let extended_limit = chatty_net::endpoint::patience(connection.min_rtt(), limit);
+    let opening = open_query(&connection, route, requests);
+    let (mut writer, mut reader) =
+        tokio::time::timeout(extended_limit, opening).await.map_err(timed_out)??;
+
     loop {
         // QUIC's count includes data that waits behind a lost packet, but no keep-alives.
         let progress = || connection.stats().frame_rx.stream;
@@ -418,19 +425,13 @@ async fn timeout_if_stalled<T>(
     }
 }
 
-/// Dials the server or its relay, and sends the query. Returns the connection and both halves of
-/// its stream. The caller has to keep the writer, because the server stops answering a direct query
-/// when the stream ends.
+/// Sends the query to the server or its relay, and returns both halves of its stream. The caller
+/// has to keep the writer, because the server stops answering a direct query when the stream ends.
 async fn open_query(
-    endpoint: &Endpoint,
-    trust: &Trust,
+    connection: &Connection,
     route: Route<'_>,
-    limit: Duration,
     requests: &[Request],
-) -> Result<(Connection, FrameWriter, FrameReader<RecvStream>), String> {
-    let (Route::Direct(addr) | Route::Through(addr, _)) = route;
-    let dialled = endpoint.dial_name(addr, trust, limit).await;
-    let (_, connection) = dialled.map_err(|error| error.to_string())?;
+) -> Result<(FrameWriter, FrameReader<RecvStream>), String> {
     let (mut send, receive) = connection.open_bi().await.map_err(|error| error.to_string())?;
 
     // A relay supports only these two queries. It is sent the query's name in JSON, instead of the
@@ -441,13 +442,13 @@ async fn open_query(
         let relay = serde_json::json!({ "do": "relay", "server": server, "query": query, "short": is_short });
         send.write_all(relay.to_string().as_bytes()).await.map_err(|error| error.to_string())?;
         send.finish().map_err(|error| error.to_string())?;
-        return Ok((connection, FrameWriter::new(send), FrameReader::new(receive)));
+        return Ok((FrameWriter::new(send), FrameReader::new(receive)));
     }
 
     let mut writer = FrameWriter::new(send);
     push_requests(&mut writer, requests)?;
     writer.flush().await.map_err(|error| error.to_string())?;
-    Ok((connection, writer, FrameReader::new(receive)))
+    Ok((writer, FrameReader::new(receive)))
 }
 
 /// Buffers one frame for each request.

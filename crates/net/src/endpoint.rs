@@ -320,6 +320,26 @@ impl Endpoint {
         self.dial_first(name, addresses, trust, limit).await
     }
 
+    /// Like [`Self::dial_name`], but `limit` also applies to resolving the name, which can take
+    /// long on a machine that is offline.
+    ///
+    /// # Errors
+    /// As for [`Self::dial_name`].
+    pub async fn dial_name_with_lookup_limit(
+        &self,
+        name: &str,
+        trust: &Trust,
+        limit: Duration,
+    ) -> Result<(SocketAddr, Connection), DialError> {
+        let timed_out = |_| DialError::Unresolved {
+            name: name.into(),
+            reason: format!("no answer in {limit:?}"),
+        };
+        let addresses =
+            tokio::time::timeout(limit, resolve::look_up(name)).await.map_err(timed_out)??;
+        self.dial_first(name, addresses, trust, limit).await
+    }
+
     /// Dials the addresses of a name, and returns the first connection that succeeds.
     async fn dial_first(
         &self,

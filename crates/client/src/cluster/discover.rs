@@ -10,14 +10,14 @@ use std::time::Duration;
 use chatty_protocol::features::admin::roster::ServerRoster;
 use chatty_protocol::session::ServerAddr;
 use tokio::task::JoinSet;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::{Cluster, LearnedServers, server_folders};
 use crate::query;
 
-/// How long a server has to answer.
+/// How long a server may be silent.
 const ANSWER_TIMEOUT: Duration = Duration::from_millis(2500);
-/// How long to wait after each answer for a further one, which may have a newer roster.
+/// The least time to wait after each answer for a further one, which may have a newer roster.
 const FURTHER_ANSWER_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// A server's roster, and the address at which that server answered.
@@ -73,17 +73,23 @@ fn start_queries(cluster: &Cluster, learned: &LearnedServers) -> JoinSet<Option<
 
 /// Returns the answers in order of arrival, once all queries have ended or the rest are too slow.
 async fn collect_answers(queries: &mut JoinSet<Option<Answer>>) -> Vec<Answer> {
+    let began = Instant::now();
     let mut answers = Vec::new();
-    loop {
-        let limit = if answers.is_empty() { ANSWER_TIMEOUT } else { FURTHER_ANSWER_TIMEOUT };
-        // An error is the timeout, and `None` means that no query is left.
-        let Ok(Some(outcome)) = timeout(limit, queries.join_next()).await else {
-            return answers;
-        };
-        if let Ok(Some(answer)) = outcome {
-            answers.push(answer);
-        }
+
+    // Each query ends by itself if its server is silent.
+    while answers.is_empty() {
+        let Some(outcome) = queries.join_next().await else { return answers };
+        answers.extend(outcome.ok().flatten());
     }
+
+    // If the first answer was slow, the others are probably queued behind it on a slow link.
+    let limit = began.elapsed().max(FURTHER_ANSWER_TIMEOUT);
+
+    // An error is the timeout, and `None` means that no query is left.
+    while let Ok(Some(outcome)) = timeout(limit, queries.join_next()).await {
+        answers.extend(outcome.ok().flatten());
+    }
+    answers
 }
 
 /// Returns a roster's `servers`, each with the address at which it has answered, because that may
