@@ -39,6 +39,7 @@ pub(crate) mod second_factor;
 pub(crate) mod send;
 pub(crate) mod signals;
 pub(crate) mod status;
+pub(crate) mod survey;
 pub(crate) mod tail;
 pub(crate) mod tokens;
 pub(crate) mod upload;

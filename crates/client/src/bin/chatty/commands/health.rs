@@ -6,12 +6,14 @@
 //! don't make the command fail.
 
 use std::path::Path;
+use std::time::Duration;
 
 use chatty_client::{Cluster, query, sanitize};
 use chatty_protocol::types::problem::Problem;
 use serde::Serialize;
 
-use super::status::{TIMEOUT, named_addresses};
+use super::status::named_addresses;
+use super::survey::{self, NoAnswer};
 use crate::Trouble;
 use crate::args::Args;
 use crate::output::printer::{self, Paint, Printer};
@@ -44,22 +46,23 @@ pub async fn run(args: &Args, cluster: &Cluster, out: Printer) -> Result<(), Tro
     // Earlier sessions may have learned of servers that the cluster's configuration doesn't list.
     let learned =
         cluster.learned_servers().into_iter().map(|server| (server.name.to_string(), server.addr));
-    let mut queries = Vec::new();
-    for (name, address) in named_addresses(cluster).chain(learned) {
-        queries.push((name, tokio::spawn(query_server(cluster.clone(), address))));
-    }
+    let servers: Vec<_> = named_addresses(cluster).chain(learned).collect();
+    let results =
+        survey::ask_all(&servers, |address, limit| query_server(cluster.clone(), address, limit))
+            .await;
+    let has_timeout = results.iter().any(survey::is_timeout);
 
     // Each server that answers adds one list, which is empty if it knows of no problem.
     let mut problem_lists = Vec::new();
     let mut warnings = Vec::new();
     let mut silent_servers = Vec::new();
-    for (name, query) in queries {
-        match query.await? {
+    for ((name, _address), result) in servers.into_iter().zip(results) {
+        match result {
             Ok(answer) => {
                 problem_lists.push(answer.problems);
                 warnings.extend(answer.warnings);
             }
-            Err(error) => silent_servers.push((name, error)),
+            Err(failure) => silent_servers.push((name, failure.reason)),
         }
     }
 
@@ -80,16 +83,25 @@ pub async fn run(args: &Args, cluster: &Cluster, out: Printer) -> Result<(), Tro
         problem_lists.push(vec![problem]);
     }
     if problem_lists.is_empty() {
-        let action = "Run `chatty-server start` on the servers, or check this machine's network \
-                      connection. If all have lost their data, run `chatty-server recover --from \
-                      BACKUP` on one.";
-        let no_server = "";
-        let problem = Problem::new("no_answer", no_server, "No server answers.", action);
-        problem_lists.push(vec![problem]);
+        problem_lists.push(vec![no_answer_problem(has_timeout)]);
     }
 
     // Merging drops the duplicates of a problem that several servers report.
     report(out, Problem::merge(problem_lists.iter().flatten()), Problem::merge(&warnings))
+}
+
+/// The problem that no server answers. After a timeout the servers may well be running behind a
+/// slow or broken link, so a recovery is not suggested.
+fn no_answer_problem(has_timeout: bool) -> Problem {
+    let action = if has_timeout {
+        "Check this machine's network connection: the servers may be running, but not reachable \
+         from here. If they have stopped, run `chatty-server start` on them."
+    } else {
+        "Run `chatty-server start` on the servers, or check this machine's network connection. If \
+         all have lost their data, run `chatty-server recover --from BACKUP` on one."
+    };
+    let no_server = "";
+    Problem::new("no_answer", no_server, "No server answers.", action)
 }
 
 /// Prints the problems and the warnings, and fails if there are any problems.
@@ -113,18 +125,25 @@ pub fn report(out: Printer, problems: Vec<Problem>, warnings: Vec<Problem>) -> R
 }
 
 /// Asks the server at `address` for its report. Returns the reason if the server doesn't answer.
-async fn query_server(cluster: Cluster, address: String) -> Result<ServerReport, String> {
-    if let Some(report) = query_health(&cluster, &address).await {
-        return Ok(report);
+async fn query_server(
+    cluster: Cluster,
+    address: String,
+    limit: Duration,
+) -> Result<ServerReport, NoAnswer> {
+    // A timeout says nothing about the server's version.
+    let result = query_health(&cluster, &address, limit).await;
+    if result.is_ok() || survey::is_timeout(&result) {
+        return result;
     }
 
     // Either the server is down, or it is too old for the health query. Old servers do answer the
     // status query. If that succeeds, repeat the health query, because a current server may just
     // have started.
-    let status =
-        query::short_status(&cluster, query::Route::Direct(&address), TIMEOUT).await?.status;
-    if let Some(report) = query_health(&cluster, &address).await {
-        return Ok(report);
+    let status_query = query::short_status(&cluster, query::Route::Direct(&address), limit);
+    let status = survey::timed(limit, status_query).await?.status;
+    let result = query_health(&cluster, &address, limit).await;
+    if result.is_ok() || survey::is_timeout(&result) {
+        return result;
     }
 
     let name = status.server.as_str();
@@ -135,10 +154,15 @@ async fn query_server(cluster: Cluster, address: String) -> Result<ServerReport,
     Ok(ServerReport { problems: vec![problem], warnings: Vec::new() })
 }
 
-/// Sends the health query once. Returns `None` if it fails for any reason.
-async fn query_health(cluster: &Cluster, address: &str) -> Option<ServerReport> {
-    let (health, warnings) = query::health_with_warnings(cluster, address, TIMEOUT).await.ok()?;
-    Some(ServerReport { problems: health.problems, warnings: warnings.warnings })
+/// Sends the health query once.
+async fn query_health(
+    cluster: &Cluster,
+    address: &str,
+    limit: Duration,
+) -> Result<ServerReport, NoAnswer> {
+    let health_query = query::health_with_warnings(cluster, address, limit);
+    let (health, warnings) = survey::timed(limit, health_query).await?;
+    Ok(ServerReport { problems: health.problems, warnings: warnings.warnings })
 }
 
 /// Formats the problems one below the other, or returns "healthy" if there are none.
@@ -157,4 +181,15 @@ fn format_problem(paint: Paint, problem: &Problem) -> String {
     let summary = sanitize::one_line(&problem.summary);
     let action = sanitize::one_line(&problem.action);
     format!("{} {}\n  {action}", paint.text(RED, &summary), paint.dim(&format!("[{code}]")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn recovery_is_not_suggested_after_a_timeout() {
+        assert!(!no_answer_problem(true).action.contains("recover"));
+        assert!(no_answer_problem(false).action.contains("recover"));
+    }
 }

@@ -16,7 +16,8 @@ use chatty_client::query::{FullStatus, Route, short_status};
 use chatty_protocol::session::LinkState;
 use chatty_protocol::types::strings::calendar::utc_minute;
 
-use super::status::{TIMEOUT, named_addresses};
+use super::status::named_addresses;
+use super::survey::TIMEOUT;
 use crate::output::printer;
 
 /// The timeout for a query that is relayed to another site.

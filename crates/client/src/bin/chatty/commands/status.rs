@@ -1,7 +1,8 @@
 //! `status`: queries each server separately, and prints its state and its links to the others.
 //!
-//! The queries need no account. A server that doesn't answer is reported as `down`. As text, a
-//! server's description starts like this, and goes on with its traffic and its files:
+//! The queries need no account. A server that doesn't answer is reported as `down`, or as `not
+//! reachable from here` if another server is linked to it. As text, a server's description starts
+//! like this, and goes on with its traffic and its files:
 //!
 //! ```text
 //! s1       127.0.0.1:7400         ready  up 5 s, 2 clients, 2 rooms, 9 events, 0 behind
@@ -11,6 +12,8 @@
 //! A *site* is a group of servers in one location. A site may be behind NAT, so that its servers
 //! only answer through a server of another site. It may also be *away*, which means disconnected
 //! in a way that is normal for it, as for a ship.
+
+mod witnesses;
 
 use std::time::Duration;
 
@@ -24,9 +27,12 @@ use chatty_protocol::types::file::format_size;
 use chatty_protocol::types::site::MAIN_SITE;
 use chatty_protocol::types::strings::calendar::utc_minute;
 use serde::Serialize;
+use tokio::time::Instant;
 
+use self::witnesses::Witnesses;
 use crate::Trouble;
 use crate::commands::routes::Routes;
+use crate::commands::survey::{self, NoAnswer, TIMEOUT};
 use crate::output::clock::now_ms;
 use crate::output::printer::{self, Paint, Printer};
 
@@ -34,6 +40,8 @@ use crate::output::printer::{self, Paint, Printer};
 const READY: &str = "ready";
 /// The state of a server that did not answer.
 const DOWN: &str = "down";
+/// The state of a server that did not answer, although another server is linked to it.
+const NOT_REACHABLE: &str = "not reachable from here";
 /// The state of a link that works.
 const UP: &str = "up";
 /// A server's correction of its clock is only shown if it exceeds this.
@@ -42,8 +50,8 @@ const CLOCK_TOLERANCE_MS: u64 = 2000;
 /// visible to everyone.
 pub const DIRECT_MESSAGES: &str = "direct messages";
 
-/// The timeout for a server to accept the connection and answer.
-pub const TIMEOUT: Duration = Duration::from_millis(2500);
+/// The timeout of a query that runs on its own, to a server that is known to be running.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A certificate that expires in fewer days is highlighted.
 const CERTIFICATE_WARNING_DAYS: i64 = 30;
@@ -130,35 +138,59 @@ async fn query_one(
     }
 }
 
-/// Queries all servers at once. If one doesn't answer, tries to reach it through another site.
+/// Queries all servers at once. Those that don't answer although they are running are then queried
+/// one at a time, directly or through another site.
 async fn query_all(cluster: &Cluster, logs: Logs) -> Vec<ServerObject> {
-    let mut queries = Vec::new();
-    for (name, address) in named_addresses(cluster) {
+    let servers: Vec<_> = named_addresses(cluster).collect();
+    let mut witnesses = Witnesses::new(Instant::now() + TIMEOUT);
+    let results = survey::ask_all(&servers, |address, limit| {
         let cluster = cluster.clone();
-        let target = address.clone();
-        let query = async move { query_one(&cluster, Route::Direct(&target), TIMEOUT, logs).await };
-        queries.push((name, address, tokio::spawn(query)));
-    }
-
-    // Each answer also shows which servers of other sites can be reached through that server.
-    let mut routes = Routes::default();
-    let mut answers = Vec::new();
-    for (name, address, query) in queries {
-        let answer = query.await.unwrap_or_else(|error| Err(error.to_string()));
-        if let Ok(status) = &answer {
-            routes.learn(&address, status);
+        async move {
+            survey::timed(limit, query_one(&cluster, Route::Direct(&address), limit, logs)).await
         }
-        answers.push((name, address, answer));
+    })
+    .await;
+
+    // Each answer also shows which servers run, and which can be reached through that server.
+    let mut routes = Routes::default();
+    for ((_name, address), result) in servers.iter().zip(&results) {
+        if let Ok(answer) = result {
+            routes.learn(address, answer);
+            witnesses.learn(address, answer);
+        }
     }
 
     let mut objects = Vec::new();
-    for (name, address, mut answer) in answers {
-        if answer.is_err()
-            && let Some((route, timeout)) = routes.through(&name)
-        {
-            answer = query_one(cluster, route, timeout, logs).await;
+    for ((name, address), result) in servers.into_iter().zip(results) {
+        let NoAnswer { reason, is_timeout } = match result {
+            Ok(answer) => {
+                objects.push(ServerObject::new(name, address, Ok(answer)));
+                continue;
+            }
+            Err(failure) => failure,
+        };
+
+        // A seed's name is unknown, so it may be any of the running servers that have not answered.
+        let may_be_running_seed = name == address && witnesses.know_of_missing_server();
+        let answer = if let Some((route, timeout)) = routes.through(&name) {
+            query_one(cluster, route, timeout, logs).await
+        } else if is_timeout && (may_be_running_seed || witnesses.confirm(cluster, &name).await) {
+            let answer = query_one(cluster, Route::Direct(&address), RETRY_TIMEOUT, logs).await;
+            if let Ok(answer) = &answer {
+                routes.learn(&address, answer);
+                witnesses.learn(&address, answer);
+            }
+            answer
+        } else {
+            Err(reason)
+        };
+
+        let is_running_unseen = answer.is_err() && witnesses.confirm(cluster, &name).await;
+        let mut object = ServerObject::new(name, address, answer);
+        if is_running_unseen {
+            NOT_REACHABLE.clone_into(&mut object.server.state);
         }
-        objects.push(ServerObject::new(name, address, answer));
+        objects.push(object);
     }
     objects
 }
