@@ -69,6 +69,8 @@ fn commands_find_stop_and_wake_a_waiting_server() {
     start_waiting(&mut server);
     let status = system::succeed(&mut server.command(&["status"])).unwrap_err();
     assert!(status.contains("is waiting after repeated crashes"), "{status}");
+    let reload = system::succeed(&mut server.command(&["reload"])).unwrap_err();
+    assert!(reload.contains("is waiting after repeated crashes"), "{reload}");
     system::succeed(&mut server.command(&["stop"])).unwrap();
     assert!(server.wait().unwrap().success());
 

@@ -20,6 +20,7 @@ use super::{
 };
 use crate::config::Config;
 use crate::data_dir::{self, DataDirError};
+use crate::runtime::crash_loop::WaitingProcess;
 
 /// The maximum length of a reply line, in bytes.
 const REPLY_BYTES_MAX: u64 = 64 * 1024;
@@ -37,8 +38,7 @@ const LINK_SUMMARY_LIMIT: Duration = Duration::from_secs(10);
 #[derive(Debug, thiserror::Error)]
 pub enum ControlError {
     /// Nothing is listening on the data folder's socket.
-    #[error("{}: no server uses this data folder ({source}); is it running, and do you have permission to \
-     access it?", data.display())]
+    #[error("{}: {}", .data.display(), describe_not_running(.data, .source))]
     NotRunning {
         /// The data folder.
         data: PathBuf,
@@ -60,6 +60,19 @@ pub enum ControlError {
         /// The data folder.
         data: PathBuf,
     },
+}
+
+/// Explains why nothing listens on the socket of this data folder.
+fn describe_not_running(data: &Path, source: &io::Error) -> String {
+    if WaitingProcess::find(data).is_some() {
+        return "the server is waiting after repeated crashes, and will read its configuration when \
+                it starts; start it now with `chatty-server start`"
+            .to_owned();
+    }
+    format!(
+        "no server uses this data folder ({source}); is it running, and do you have permission to \
+         access it?"
+    )
 }
 
 /// A command that was sent and awaits replies.
