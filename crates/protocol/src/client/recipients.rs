@@ -5,10 +5,10 @@
 //! draft is readdressed to an account before it gets its ID, and that account is journaled before
 //! the ID is. Later messages wait behind the draft, which keeps them in order.
 //!
-//! A later message is normally meant for whoever has the nickname then, so a response is reused
-//! only briefly. After a failover it is reused for longer, because the user is continuing a
+//! A later message is normally meant for the user who has the nickname then, so a response is
+//! reused only briefly. After a failover it is reused for longer, because the user is continuing a
 //! conversation, and the next server's opinion of the nickname is no better. An application that
-//! sends one stream of messages can [keep its recipients](Client::keep_recipients) for good.
+//! sends one stream of messages can [keep its recipients](Client::keep_recipients) until it exits.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -101,7 +101,7 @@ impl Client {
     }
 
     /// Drops the unanswered lookups when the client leaves its server. Drafts for a recent
-    /// recipient go to that user, whoever has the nickname at the next server.
+    /// recipient go to that user, even if someone else has the nickname at the next server.
     pub(super) fn abandon_lookups(&mut self) {
         self.lookups.clear();
         for recipient in self.recipients.by_nick.values_mut() {
