@@ -43,13 +43,21 @@ pub(super) fn nickname_changes_hands(context: &mut ScenarioContext<'_>) -> Scena
     context.eventually("the cut-off server stores the message", |context| {
         context.state(A).is_ok_and(|state| state.has_direct(with_bob))
     })?;
+
+    // An acknowledgement that is already on its way would outlive the server, and tell Ann's client
+    // who the recipient is. It is lost with the connection.
     context.kill(A);
-    let level = context.world.users[ANN].level_of(ticket);
-    context.require("the message is not acknowledged", level.is_none())?;
+    context.world.reset_client(ANN);
 
     rename(context, &bob, "robert")?;
     rename(context, &cat, &bob.nick)?;
     context.wait_for_sync(&[B, C])?;
+
+    // The only stored copy is on the dead server, so the others can only get a resent one.
+    let level = context.world.users[ANN].level_of(ticket);
+    context.require("the message is not acknowledged", level.is_none())?;
+    let has_spread = context.state(B)?.has_direct(with_bob);
+    context.require("the message has to be resent", !has_spread)?;
 
     context.world.users[ANN].only_server = None;
     context.wait_for_level(ANN, ticket, Level::Replicated)?;
