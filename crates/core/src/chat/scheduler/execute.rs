@@ -220,8 +220,9 @@ fn permitted_destination(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> Opt
 /// would make the text too long, the original text is returned.
 pub(crate) fn current_text(chat: &Chat, plan: &FoundScheduled) -> String {
     let mentioned = plan.content.extensions.mentioned();
+    let author = plan.message.account;
     let renamed =
-        mentioned.map(|users| with_current_nicks(&plan.content.text, &users, &chat.state));
+        mentioned.map(|users| with_current_nicks(&plan.content.text, &users, &chat.state, author));
     renamed.filter(|text| text.len() <= TEXT_BYTES_MAX).unwrap_or_else(|| plan.content.text.clone())
 }
 

@@ -182,7 +182,7 @@ impl FeatureHandler for FindMentionedOutsiders {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let state = context.state();
-        let mentioned_by_name = at_mentions(&self.text, |name| state.account(name));
+        let mentioned_by_name = at_mentions(&self.text, state, context.account(), |_| true);
         let mentioned_by_group: BTreeSet<_> =
             mentioned_groups(&self.text, state, context.account())
                 .into_iter()

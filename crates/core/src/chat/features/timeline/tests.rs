@@ -3,6 +3,7 @@
 mod activity;
 mod annotations;
 mod files;
+mod hidden_mentions;
 mod pins;
 mod promises;
 mod search;

@@ -96,8 +96,8 @@ impl Draft<'_> {
     /// Returns the users that the message mentions, and its [`Attention`].
     ///
     /// Only the room's participants can be mentioned: its members, and users who have it open. The
-    /// author is left out. A direct message mentions nobody, because it always notifies the other
-    /// user.
+    /// author is left out, and so are users who are hidden from the author. A direct message
+    /// mentions nobody, because it always notifies the other user.
     pub(super) fn resolve(
         self,
         chat: &Chat,
@@ -171,7 +171,7 @@ impl Draft<'_> {
 
         // Only a mention with `@` makes a user the recipient of an urgent message.
         let recipients = if self.extras.is_urgent {
-            at_mentions(text, |name| chat.state.account(name).filter(is_mentionable))
+            at_mentions(text, &chat.state, self.author, is_mentionable)
         } else {
             Vec::new()
         };
@@ -182,7 +182,7 @@ impl Draft<'_> {
         }
 
         // The recipients come first, so that other mentions don't displace them.
-        let mut others = mentions(text, &chat.state, is_mentionable);
+        let mut others = mentions(text, &chat.state, self.author, is_mentionable);
         others.retain(|account| !recipients.contains(account));
         let mentioned = recipients.iter().copied().chain(others).take(MENTIONS_MAX).collect();
 
@@ -191,7 +191,8 @@ impl Draft<'_> {
 
         // If a participant is called "here", then `@here` mentions them instead of the room.
         let is_participant_name = |name: &str| {
-            chat.state.account(name).is_some_and(|user| chat.is_participant(room, user))
+            let user = chat.state.account_for(self.author, name);
+            user.is_some_and(|user| chat.is_participant(room, user))
         };
         let room_mention = RoomMention::find(text, is_participant_name);
         if room_mention.is_some() && self.can_mention_room(chat, now_ms) {
@@ -204,9 +205,8 @@ impl Draft<'_> {
     fn check_mentioned_can_read(self, chat: &Chat, text: &str) -> Result<(), Refusal> {
         let room = self.to.room();
         // Here, "cut off" is said of an external user who shares no room with someone in it.
-        let locked_out = at_mentions(text, |name| {
-            chat.state.account(name).filter(|user| chat.state.is_cut_off(room, *user))
-        });
+        let locked_out =
+            at_mentions(text, &chat.state, self.author, |user| chat.state.is_cut_off(room, *user));
         let Some(user) = locked_out.first() else { return Ok(()) };
 
         let reason = text!(

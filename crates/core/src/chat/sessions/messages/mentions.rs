@@ -9,10 +9,13 @@
 //!
 //! Names can contain punctuation, so a text doesn't show where a name ends. `@a.b!` could mean
 //! `a.b!`, `a.b` or `a`, and the longest name that exists wins. A name can also have a *suffix*, as
-//! in `bob~k3v9xq`, which tells apart users lookup have claimed the same nickname.
+//! in `bob~k3v9xq`, which tells apart users who have claimed the same nickname.
 //!
 //! The server that accepts a message decides its mentions once, and stores account IDs with it,
 //! because names can change hands later.
+//!
+//! Nobody can mention a user who is hidden from them. So every function here that finds users takes
+//! the text's author, and resolves names as [`ReplicatedState::account_for`] does.
 
 use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::state::ReplicatedState;
@@ -40,9 +43,10 @@ const WORD_LOOKUPS_MAX: usize = 5000;
 pub(crate) fn mentions(
     text: &str,
     state: &ReplicatedState,
+    author: AccountId,
     is_eligible: impl Fn(&AccountId) -> bool,
 ) -> Vec<AccountId> {
-    let lookup = |name: &str| state.account(name).filter(&is_eligible);
+    let lookup = |name: &str| state.account_for(author, name).filter(&is_eligible);
     let lookup_without_at =
         |name: &str| lookup(name).filter(|account| !preferences_of(state, *account).requires_at);
     let mut found = explicit_mentions(text, lookup, lookup_without_at);
@@ -141,17 +145,23 @@ fn explicit_mentions(
     lookup_without_at: impl Fn(&str) -> Option<AccountId>,
 ) -> Vec<AccountId> {
     let leading = possible_leading_names(text).into_iter().find_map(lookup_without_at);
-    let others = at_mentions(text, lookup).into_iter().filter(|account| Some(*account) != leading);
+    let others = resolve_at_names(text, lookup)
+        .into_iter()
+        .map(|(_, account)| account)
+        .filter(|account| Some(*account) != leading);
     leading.into_iter().chain(others).take(MENTIONS_MAX).collect()
 }
 
-/// The accounts that a text mentions with `@`, in the order of the text. `lookup` resolves a name.
+/// The eligible users that a text mentions with `@`, in the order of the text.
 /// The search stops at one more than [`MENTIONS_MAX`], so that the caller can tell that there are
 /// too many.
 pub(crate) fn at_mentions(
     text: &str,
-    lookup: impl Fn(&str) -> Option<AccountId>,
+    state: &ReplicatedState,
+    author: AccountId,
+    is_eligible: impl Fn(&AccountId) -> bool,
 ) -> Vec<AccountId> {
+    let lookup = |name: &str| state.account_for(author, name).filter(&is_eligible);
     resolve_at_names(text, lookup).into_iter().map(|(_, account)| account).collect()
 }
 
@@ -159,7 +169,7 @@ pub(crate) fn at_mentions(
 /// Nothing is recorded if the text has no `@`, or names too many users.
 ///
 /// If the text is an edit, `before` is the record of the previous version, whose names keep their
-/// meaning.
+/// meaning. The author has already received that record, so it reveals nothing new.
 pub(crate) fn mentioned_users(
     text: &str,
     state: &ReplicatedState,
@@ -177,13 +187,27 @@ pub(crate) fn mentioned_users(
     MentionedUsers::new(users.collect())
 }
 
+/// The part of a record that its author can still see. A user can become hidden from the author
+/// after a text was written.
+pub(crate) fn still_visible(
+    recorded: &MentionedUsers,
+    state: &ReplicatedState,
+    author: AccountId,
+) -> MentionedUsers {
+    let visible = recorded.iter().filter(|(_, user)| !state.hides_user(author, *user));
+    MentionedUsers::new(visible.map(|(name, user)| (name.to_owned(), user)).collect())
+}
+
 /// Rewrites each `@name` outside code that no longer means the `recorded` user. For example, if Bob
-/// was mentioned as `@bob` and is now called `rob`, the result has `@rob`.
+/// was mentioned as `@bob` and is now called `rob`, the result has `@rob`. The name of a user who
+/// is now hidden from the author stays as it was typed.
 pub(crate) fn with_current_nicks(
     text: &str,
     recorded: &MentionedUsers,
     state: &ReplicatedState,
+    author: AccountId,
 ) -> String {
+    let recorded = still_visible(recorded, state, author);
     let mut result = String::new();
     let mut rest = text;
     let mut is_in_code = false;
@@ -220,7 +244,7 @@ pub(crate) fn mentioned_groups<'a>(
     // Look up users too, so that `@ops.bob` means a user of that name and not the group `ops`.
     let lookup = |name: &str| match state.mentioned_group(name) {
         Some(group) => Some(Named::Group(group)),
-        None => state.account(name).map(|_| Named::User),
+        None => state.account_for(author, name).map(|_| Named::User),
     };
     let mut groups = Vec::new();
     for (_, named) in resolve_at_names(text, lookup) {
