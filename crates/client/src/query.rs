@@ -5,7 +5,7 @@
 //! Each query opens a QUIC connection of its own, sends its requests without attaching, and reads
 //! items until it has the answer. Many answers arrive as updates (`Item::Fact`), which the `read`
 //! function of the expected type decodes, returning `None` for any other update. A direct query is
-//! retried while the server is busy.
+//! retried while the server is busy. Only [`incomplete_files_as`] attaches, with a stored account.
 //!
 //! `limit` is always the timeout for a silence of the server. A handshake that the server has begun
 //! to answer may take longer, and so may an answer that keeps arriving. Errors are texts for the
@@ -24,13 +24,17 @@ use chatty_protocol::features::admin::sites::NetworkStatus;
 use chatty_protocol::features::cause::Cause;
 use chatty_protocol::features::invite::{GetIdentityOffer, IdentityOffer, UseInvitation};
 use chatty_protocol::id::RequestId;
-use chatty_protocol::session::{Code, Item, Plain, Refused, Request, Status, Verified};
+use chatty_protocol::session::{
+    Attach, CLIENT_MINOR, Code, Direct, Item, Plain, Refused, Request, Status, Verified,
+};
 use chatty_protocol::types::secret::Secret;
+use chatty_protocol::vector::Vector;
 use chatty_protocol::wire::{DecodeError, Wire as _};
 use tokio::task::JoinSet;
 use tokio::time::error::Elapsed;
 
 use crate::cluster::Cluster;
+use crate::identity::Kept;
 
 /// The `limit` of a query that goes to all servers at once. It is short, because a user who is
 /// offline waits this long for the name check when they start.
@@ -154,6 +158,45 @@ async fn request_status(
             incomplete_files: incomplete_files.take(),
             network: network.take(),
         })
+    })
+    .await
+}
+
+/// Returns the incomplete files as the server at host:port reports them to this account. In a chat
+/// with external members, that is the only way to see lost files listed. The result is `None` if no
+/// file is incomplete, for an external member, and for a server before version 0.6.0.
+///
+/// # Errors
+/// A description of why there is no answer, such as that the account was logged out.
+pub async fn incomplete_files_as(
+    cluster: &Cluster,
+    addr: &str,
+    limit: Duration,
+    account: &Kept,
+) -> Result<Option<IncompleteFiles>, String> {
+    // Attaching without a token would create a guest account.
+    let token = account.token();
+    if token.is_empty() {
+        return Err("the stored account has no token; log in again".to_owned());
+    }
+
+    let attach = Attach {
+        minor: CLIENT_MINOR,
+        token,
+        nick: None,
+        cursor: Vector::new(),
+        rooms: Vec::new(),
+        direct: Direct::Ignore,
+    };
+    let requests = [Request::Attach(attach), Request::Status(Plain { request: FIRST_REQUEST })];
+    let mut files: Option<IncompleteFiles> = None;
+    run_query(cluster, Route::Direct(addr), limit, &requests, |item| {
+        if let Item::Fact(update) = &item
+            && let Some(received) = IncompleteFiles::read(update)
+        {
+            files = Some(received);
+        }
+        matches!(item, Item::Status(_)).then(|| files.take())
     })
     .await
 }

@@ -5,7 +5,9 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
 use chatty_tests::volumes::{SMALL_RESERVE_MIB, Volume, move_onto_small};
-use chatty_tests::{LONG, Marker, TestCluster, TestUser, eventually, http_get, random_file};
+use chatty_tests::{
+    LONG, Marker, TestCluster, TestUser, eventually, http_get, random_file, system,
+};
 use serde_json::{Value, json};
 
 use super::adoption::succeeds;
@@ -187,6 +189,30 @@ fn lost_files_are_reported_until_they_come_back_or_are_deleted() {
         let ran = ann.run(&["verify"]);
         ran.status.success().then_some(()).ok_or_else(|| format!("{ran:?}"))
     });
+}
+
+#[test]
+fn lost_files_are_listed_only_for_full_members_if_there_are_external_ones() {
+    let cluster = TestCluster::up(1);
+    let [ann, xan, stranger] = [cluster.owner("ann"), cluster.user("xan"), cluster.user("sam")];
+    let upload = Upload::new(&cluster, "a.bin", SIZE);
+    let copy = upload.wait_on(&cluster, "s1");
+    ann.ok(&["join", "parents"]);
+    system::output(&mut cluster.server("s1").command(&["config", "set", "guests", "no"])).unwrap();
+    let invitation = ann.ok(&["invite", "parents", "--external"]).remove(0);
+    xan.ok(&["accept", invitation["links"][0].as_str().unwrap()]);
+    flip(&copy, 5);
+
+    let listed_for = |user: &TestUser| {
+        eventually("verify reports the lost file", LONG, || {
+            let ran = user.run(&["verify"]);
+            let lost = ran.objects.iter().find(|object| object["type"] == "lost");
+            lost.map(|lost| lost["files"].clone()).ok_or_else(|| format!("{ran:?}"))
+        })
+    };
+    assert_eq!(listed_for(&ann), json!([{"room": ROOM, "mid": upload.mid}]));
+    assert_eq!(listed_for(&xan), json!([]));
+    assert_eq!(listed_for(&stranger), json!([]));
 }
 
 #[test]

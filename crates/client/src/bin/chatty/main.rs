@@ -326,7 +326,7 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
         Some(Command::Health) => commands::health::run(args, &cluster.discover().await, out).await,
         Some(Command::Verify { skip_away }) => {
             let (cluster, _away) = commands::routes::discover(cluster, *skip_away).await;
-            commands::verify::run(&cluster, out).await
+            commands::verify::run(&cluster, args, out).await
         }
         Some(Command::Bench(plan)) => bench::run(cluster, out, plan, args.server.as_deref()).await,
     }

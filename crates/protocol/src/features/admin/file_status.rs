@@ -36,7 +36,7 @@ impl FileStatus {
 }
 
 /// Says why the files that `FileStatus` counts as `incomplete` are so. It follows that update if
-/// there are any.
+/// there are any. It also precedes the `Status` that a full member requests after attaching.
 #[update(164)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
@@ -48,6 +48,7 @@ pub struct IncompleteFiles {
     /// How many the server can't judge, usually because it has not heard from every other server.
     pub undecided: u64,
     /// The room and the message ID of up to [`LOST_LISTED_MAX`] lost files. Anyone can ask for the
-    /// status, so only public rooms are included.
+    /// status, so only public rooms are included. If the chat has external members, only a session
+    /// of a full member receives any.
     pub listed: Vec<(String, Mid)>,
 }

@@ -21,6 +21,7 @@ use chatty_protocol::session::Status;
 use serde::Serialize;
 
 use crate::Trouble;
+use crate::args::Args;
 use crate::commands::routes::Routes;
 use crate::commands::status::DIRECT_MESSAGES;
 use crate::commands::waiting;
@@ -120,7 +121,7 @@ impl Verdict {
 }
 
 /// Compares the servers' data, then makes each reread its disk.
-pub async fn run(cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
+pub async fn run(cluster: &Cluster, args: &Args, out: Printer) -> Result<(), Trouble> {
     let mut routes = Routes::default();
     let mut verdict = compare_servers(cluster, out, &mut routes).await?;
 
@@ -166,7 +167,8 @@ pub async fn run(cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
         query_statuses(cluster, &mut routes, &mut verdict).await;
     }
     if let Some(files) = verdict.loss() {
-        lost_files::print(files, out)?;
+        let for_account = lost_files::list_with_account(cluster, args, &verdict, files).await;
+        lost_files::print(for_account.as_ref().unwrap_or(files), out)?;
     }
 
     match verdict.describe(targets(cluster).len()) {

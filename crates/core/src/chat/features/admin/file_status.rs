@@ -34,20 +34,19 @@ pub(crate) fn file_status(ledger: &FileLedger) -> Option<FileStatus> {
     Some(fields.build())
 }
 
-/// Explains the files that `status` counts as incomplete, for a client without an account. Returns
-/// `None` if there are none.
+/// Explains the files that `status` counts as incomplete. Returns `None` if there are none. Lost
+/// files in public rooms are listed if `names_public_rooms` is set, and others never are.
 pub(crate) fn incomplete_files(
     state: &ReplicatedState,
     node: &Node,
     now: Time,
     status: FileStatus,
+    names_public_rooms: bool,
 ) -> Option<IncompleteFiles> {
     if status.incomplete == 0 {
         return None;
     }
 
-    // The client could be an external member, who must not learn even the names of public rooms.
-    let names_public_rooms = !state.has_external_members();
     let in_public_room = |message: &Identity| {
         let name = state.name(message.room)?;
         let may_be_named = names_public_rooms && access::is_public(state, message.room);

@@ -71,25 +71,34 @@ impl Chat {
 
         let status = self.status_without_rooms(node, now, request);
 
-        // A session that has not attached is also sent the status of files and of the network.
         let is_unattached =
             self.sessions.all.get(&id).is_some_and(|session| matches!(session.phase, Phase::New));
-        if is_unattached && let Some(files) = file_status(&node.broadcast.files) {
-            self.answer(node, id, files.to_item());
-            if let Some(incomplete) = incomplete_files(&self.state, node, now.time, files) {
-                self.answer(node, id, incomplete.to_item());
-            }
-        }
-        if is_unattached && !status.links.is_empty() {
-            let network = network_status(node);
-            self.answer(node, id, network.to_item());
-        }
 
         // External members must not learn even the names of public rooms. A session that has not
         // attached could belong to one of them.
         let may_be_external = self.state.is_external(self.sessions.account(id))
             || (is_unattached && self.state.has_external_members());
         let names_public_rooms = !may_be_external;
+
+        // A session that has not attached is also sent the status of files and of the network. A
+        // full member is sent the incomplete files too, because only they may see them listed in a
+        // chat with external members.
+        let files = file_status(&node.broadcast.files);
+        if is_unattached && let Some(files) = files {
+            self.answer(node, id, files.to_item());
+        }
+        if (is_unattached || names_public_rooms)
+            && let Some(files) = files
+            && let Some(incomplete) =
+                incomplete_files(&self.state, node, now.time, files, names_public_rooms)
+        {
+            self.answer(node, id, incomplete.to_item());
+        }
+        if is_unattached && !status.links.is_empty() {
+            let network = network_status(node);
+            self.answer(node, id, network.to_item());
+        }
+
         let digests = self.room_digests(names_public_rooms);
 
         // Each item fits a frame, and repeats the rest of the status.
