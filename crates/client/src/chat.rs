@@ -327,7 +327,8 @@ impl Chat {
             let earlier_writes = std::mem::take(&mut account.earlier_writes);
             driver.with(|client, _now| client.expect_writes(earlier_writes));
         }
-        driver.with(|client, _now| client.protect_private_names(account.private_names.clone()));
+        let private_names = account.private_names.clone();
+        driver.with(|client, _now| client.protect_private_names(account.id, private_names));
 
         // The account's other programs may have left restrictions that are not replicated yet. This
         // session takes them along to its server. Their journal has no messages, hence no tickets.

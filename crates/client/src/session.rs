@@ -218,7 +218,7 @@ impl ViewSession {
             kept: saved_drafts,
         });
         let mut view = configure(view).on_device(device_name(account.file().as_ref()));
-        view.protect_private_names(account.private_names.clone());
+        view.protect_private_names(account.id, account.private_names.clone());
 
         // Adopt the restrictions that the account's other processes have left. The driver's clock
         // doesn't exist yet, and will start at zero.

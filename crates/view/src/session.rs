@@ -116,8 +116,12 @@ impl Session {
         &self.client
     }
 
-    pub(crate) fn protect_private_names(&mut self, names: chatty_protocol::client::PrivateNames) {
-        self.client.protect_private_names(names);
+    pub(crate) fn protect_private_names(
+        &mut self,
+        account: Option<AccountId>,
+        names: chatty_protocol::client::PrivateNames,
+    ) {
+        self.client.protect_private_names(account, names);
     }
 
     pub(crate) const fn now(&self) -> Time {

@@ -242,7 +242,6 @@ impl Account {
         let mut backup = None;
         if self.id.is_some() && !is_same_account {
             backup = file.back_up(account)?;
-            self.private_names = PrivateNames::default();
             self.copies.clear();
         }
 

@@ -311,6 +311,7 @@ impl Client {
             self.outbox.note_account(welcome.account);
         }
         self.account = Some(welcome.account);
+        self.name_checks.on_attached(welcome.account);
         self.token = welcome.token;
 
         // Set `tip`, the estimate of the servers' clock, to this server's time. No round trip has

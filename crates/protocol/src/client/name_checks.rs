@@ -23,7 +23,7 @@ use crate::features::room::entry::{InviteUser, JoinRoom};
 use crate::features::room::naming::{FindRoom, RenameRoom};
 use crate::features::timeline::plans::ScheduleMessage;
 use crate::text;
-use crate::types::id::{Mid, RequestId, RoomId};
+use crate::types::id::{AccountId, Mid, RequestId, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::Time;
 use crate::wire::session::{
@@ -38,6 +38,8 @@ const PASSED_MAX: usize = 256;
 pub(super) struct NameChecks {
     /// `None` if the application doesn't store the names, and so gets no checks.
     names: Option<PrivateNames>,
+    /// The account to which the names belong, if that is known.
+    account: Option<AccountId>,
     /// Whether the outbox or the pending requests may have a name that needs a check.
     is_due: bool,
     /// The unanswered checks.
@@ -73,6 +75,14 @@ impl NameChecks {
         self.is_due = true;
     }
 
+    /// Notes the account of a new session. The names of any other account are forgotten.
+    pub(super) fn on_attached(&mut self, account: AccountId) {
+        let is_another_account = self.account.replace(account).is_some_and(|old| old != account);
+        if is_another_account && let Some(names) = &mut self.names {
+            *names = PrivateNames::default();
+        }
+    }
+
     /// The room that is remembered under a name, unless the name is checked or being checked.
     fn unchecked_room(&self, name: &str, clock_ms: u64) -> Option<RoomId> {
         let room = self.names.as_ref()?.get(name, clock_ms)?;
@@ -91,9 +101,11 @@ impl NameChecks {
 }
 
 impl Client {
-    /// Sets the names that earlier clients of the account have stored, and turns the checks on.
+    /// Sets the names that earlier clients of `account` have stored, and turns the checks on. A
+    /// new account has no ID yet.
     #[doc(hidden)]
-    pub fn protect_private_names(&mut self, names: PrivateNames) {
+    pub fn protect_private_names(&mut self, account: Option<AccountId>, names: PrivateNames) {
+        self.name_checks.account = account;
         self.name_checks.names = Some(names);
         self.name_checks.mark_due();
     }

@@ -13,6 +13,7 @@
 use std::time::Duration;
 
 use chatty_protocol::client::{Failure, Journal, Ticket};
+use chatty_protocol::id::AccountId;
 use chatty_protocol::session::Line;
 use chatty_protocol::time::{Key, Time};
 
@@ -78,11 +79,15 @@ impl View {
         true
     }
 
-    /// Sets the names of the private rooms that the account has used. They are refused at a server
+    /// Sets the names of the private rooms that `account` has used. They are refused at a server
     /// that doesn't know those rooms.
     #[doc(hidden)]
-    pub fn protect_private_names(&mut self, names: chatty_protocol::client::PrivateNames) {
-        self.session.protect_private_names(names);
+    pub fn protect_private_names(
+        &mut self,
+        account: Option<AccountId>,
+        names: chatty_protocol::client::PrivateNames,
+    ) {
+        self.session.protect_private_names(account, names);
     }
 
     /// Takes over the [restrictions](chatty_protocol::client::Client::carried_restrictions), such

@@ -1,7 +1,7 @@
 //! Logging in with a password or by approval.
 
 use super::*;
-use crate::client::{Journal, JournalRecord};
+use crate::client::{Journal, JournalRecord, PrivateNames};
 use crate::features::Feature as _;
 use crate::features::account::approval::AwaitApproval;
 use crate::features::account::check_name::CheckName;
@@ -391,5 +391,28 @@ fn reauthenticating_keeps_the_account_and_resends_pending_messages() {
         assert_eq!((client.token(), client.login_refusal()), (&[token][..], refusal));
         client.handle(at(103), Input::Item(conn, Item::Welcome(welcome("s2"))));
         assert_eq!(sends(&mut client)[0].mid, first);
+    }
+}
+
+#[test]
+fn private_names_are_forgotten_after_a_login_to_another_account() {
+    let ann = welcome("s1").account;
+    let mut names = PrivateNames::default();
+    names.insert("board", crate::types::id::RoomId::group(1), welcome("s1").clock_ms);
+
+    for (account, expected) in [(ann, names.clone()), (BOB, PrivateNames::default())] {
+        let mut client = Client::new(config(), 1);
+        client.protect_private_names(Some(ann), names.clone());
+        client.log_in(at(0), login()).unwrap();
+        client.handle_timeout(at(0));
+        let (conn, _) = dialed(&mut client);
+        client.handle(at(1), Input::Connected(conn));
+
+        let logged_in = LoggedIn { account, token: vec![5] }.to_raw();
+        client.handle(at(2), Input::Item(conn, Item::Fact(logged_in)));
+        let welcome = Welcome { account, ..welcome("s1") };
+        client.handle(at(3), Input::Item(conn, Item::Welcome(welcome)));
+
+        assert_eq!(client.private_names(), Some(&expected));
     }
 }
