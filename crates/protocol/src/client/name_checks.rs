@@ -18,16 +18,17 @@ use super::io::Failure;
 use super::outbox::RejectedMessage;
 use super::private_names::PrivateNames;
 use super::request::OutgoingRequest;
-use crate::features::Feature;
 use crate::features::room::entry::{InviteUser, JoinRoom};
 use crate::features::room::naming::{FindRoom, RenameRoom};
+use crate::features::timeline::conversations::{ConversationKind, ConversationsUpdate};
 use crate::features::timeline::plans::ScheduleMessage;
+use crate::features::{Feature, FeatureUpdate as _};
 use crate::text;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::Time;
 use crate::wire::session::{
-    Code, ErrorReason, NAME_CHECKS_SINCE, Page, Target, by_id, id_and_name,
+    Code, ErrorReason, NAME_CHECKS_SINCE, Page, RawUpdate, Target, by_id, id_and_name,
 };
 
 /// The maximum number of names whose check at the current server is remembered as passed.
@@ -143,6 +144,19 @@ impl Client {
         let names = self.requests.unresolved_names();
         if let Some((_, name)) = names.iter().find(|(request, _)| *request == page.request) {
             self.learn_name(now, name, entry.event.room);
+        }
+    }
+
+    /// Records the names in an update of the account's conversation list.
+    pub(super) fn learn_names_from_update(&mut self, now: Time, update: &RawUpdate) {
+        if self.name_checks.names.is_none() {
+            return;
+        }
+        let Some(list) = ConversationsUpdate::read(update) else { return };
+        for conversation in list.conversations {
+            if let ConversationKind::Room { name, .. } = &conversation.with {
+                self.learn_name(now, name, conversation.room);
+            }
         }
     }
 

@@ -389,6 +389,7 @@ impl Client {
             self.on_sites(now, sites);
         }
         self.rooms.on_update(&update);
+        self.learn_names_from_update(now, &update);
         let was_internal = self.on_internal_update(now, &update);
         if !was_internal {
             self.emit_update(update);

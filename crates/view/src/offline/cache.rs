@@ -6,8 +6,8 @@
 //! always writes the conversation list, and the other [`Record`]s only if they have changed. A
 //! conversation's *page* is its latest messages, which [`Pages`] keeps current.
 //!
-//! The cache is only for display. The client state machine never sees it, so it moves no cursor,
-//! and its entries are never marked as read. Nothing is stored before a server has sent the
+//! The cache is only for display, except that it stores the client's [`PrivateNames`]. So it moves no
+//! cursor, and its entries are never marked as read. Nothing is stored before a server has sent the
 //! conversation list and the cluster's [`OfflinePolicy`], which says for how long data may be
 //! stored.
 
@@ -15,7 +15,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use chatty_protocol::client::{Answer, ClientEvent, Failure, Ticket};
+use chatty_protocol::client::{Answer, ClientEvent, Failure, PrivateNames, Ticket};
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::FeatureUpdate;
 use chatty_protocol::features::account::favourites::Favourites;
@@ -44,7 +44,8 @@ use crate::model::ConversationId;
 use crate::offline::CacheWrite;
 use crate::offline::pages::{CachedPage, Pages};
 use crate::offline::records::{
-    LIST_KEY, List, Listing, NAMES_KEY, Record, RoomDetails, details_key, page_key,
+    LIST_KEY, List, Listing, NAMES_KEY, PRIVATE_NAMES_KEY, Record, RoomDetails, details_key,
+    page_key,
 };
 use crate::people::profiles::{Profiles, StoredName};
 use crate::rooms::described_by;
@@ -127,6 +128,9 @@ impl Cache {
         conversations: &mut Conversations,
         session: &mut Session,
     ) -> (Self, Vec<RawUpdate>) {
+        // The client protects the names that it learns, even if none are stored.
+        session.protect_private_names(None, PrivateNames::default());
+
         // The list comes first, because the other records refer to its conversations. Without a
         // list they are ignored.
         let records = stored.iter().filter_map(|bytes| Record::decode(bytes));
@@ -163,6 +167,9 @@ impl Cache {
                     }
                 }
                 Record::Names(names) => profiles.restore(names),
+                Record::PrivateNames(account, names) => {
+                    session.protect_private_names(Some(account), names);
+                }
                 Record::List(_) | Record::EarlierNames => {}
             }
         }
@@ -419,6 +426,10 @@ impl Cache {
             records.push(Record::Names(names.clone()));
         }
         self.saved_names = names;
+        // These are written with every list, so that they don't expire before it does.
+        if let Some(private) = session.client().private_names().filter(|names| !names.is_empty()) {
+            records.push(Record::PrivateNames(session.me(), private.clone()));
+        }
         self.take_unsaved(&cached, conversations, &mut records);
 
         self.writes.extend(records.iter().map(|record| CacheWrite::Put {
@@ -440,7 +451,7 @@ impl Cache {
 
         let keys = cached.iter().flat_map(|conv| [page_key(*conv), details_key(*conv)]);
         let names_key = if names.is_empty() { None } else { Some(NAMES_KEY.to_owned()) };
-        let keys = keys.chain(names_key).chain([LIST_KEY.to_owned()]);
+        let keys = keys.chain(names_key).chain([LIST_KEY, PRIVATE_NAMES_KEY].map(str::to_owned));
         self.writes.push_back(CacheWrite::Retain(keys.collect()));
         self.retained = Some(cached.clone());
     }

@@ -1,10 +1,12 @@
 //! The stored form of the offline cache, which `cache.rs` writes and restores.
 //!
-//! There is one [`Record`] for the conversation list, one for users' full names, and up to two for
-//! each conversation: its latest messages (its *page*), and its topic and members (its *details*).
+//! There is one [`Record`] for the conversation list, one for users' full names, one for the names
+//! of private rooms, and up to two for each conversation: its latest messages (its *page*), and its
+//! topic and members (its *details*).
 //! The front end stores each record as bytes, under a string such as `page of room …`. That string
 //! is the record's *storage key*, and has nothing to do with a timeline's [`Key`].
 
+use chatty_protocol::client::PrivateNames;
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::room::policy::Door;
 use chatty_protocol::id::AccountId;
@@ -28,6 +30,8 @@ const VERSION: u8 = 1;
 pub(super) const LIST_KEY: &str = "list";
 /// The storage key of the full names.
 pub(super) const NAMES_KEY: &str = "names";
+/// The storage key of the names of private rooms.
+pub(super) const PRIVATE_NAMES_KEY: &str = "private names";
 
 /// One stored value. Variants are encoded by position, so the obsolete ones have to stay.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -52,6 +56,9 @@ pub(super) enum Record {
         /// messages.
         extent: Option<Extent>,
     },
+    /// The names that the client refuses at a server that doesn't know their rooms. They outlast
+    /// the [`List`], which such a server replaces with one that lacks those rooms.
+    PrivateNames(AccountId, PrivateNames),
 }
 
 /// Describes which of a conversation's messages a page holds, so that a server can check whether
@@ -122,6 +129,7 @@ impl Record {
         match self {
             Self::List(_) => LIST_KEY.to_owned(),
             Self::Names(_) | Self::EarlierNames => NAMES_KEY.to_owned(),
+            Self::PrivateNames(..) => PRIVATE_NAMES_KEY.to_owned(),
             Self::Page { conv, .. } | Self::EarlierPage(conv, ..) => page_key(conv.clone().into()),
             Self::Room(conv, _) => details_key(conv.clone().into()),
         }

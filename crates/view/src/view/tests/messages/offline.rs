@@ -2,6 +2,7 @@
 
 mod compare;
 mod imported;
+mod private_names;
 
 use std::collections::BTreeMap;
 
