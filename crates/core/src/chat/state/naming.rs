@@ -20,6 +20,7 @@
 
 mod history;
 mod private;
+mod void;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;

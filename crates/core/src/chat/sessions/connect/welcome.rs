@@ -9,6 +9,7 @@
 
 use std::sync::Arc;
 
+use chatty_protocol::features::fixed_texts::CLOSED_NAME_CONTESTED;
 use chatty_protocol::features::room::naming::DELETED_REASON;
 
 use super::attach::{Attaching, NickIntent, Stage};
@@ -232,6 +233,15 @@ impl Chat {
                 // An older client derives a room's ID from its name, and needs that ID translated.
                 self.record_alias(id, room, name);
                 let reason = ClosedWhy::Kicked { by: String::new(), reason: DELETED_REASON.into() };
+                closed.push(RoomClosed { room, name: name.clone(), why: reason });
+                continue;
+            }
+
+            // The client knows the room by the name from a rename that has become void.
+            if let Some(room) = self.state.room_lost_under(account, name) {
+                self.record_alias(id, room, name);
+                let reason =
+                    ClosedWhy::Kicked { by: String::new(), reason: CLOSED_NAME_CONTESTED.into() };
                 closed.push(RoomClosed { room, name: name.clone(), why: reason });
                 continue;
             }

@@ -47,12 +47,22 @@ impl Chat {
             Some(room) if self.is_room(node, id, room, name) => room,
             Some(_) => NO_ROOM,
             None => {
+                self.check_not_lost(id, name)?;
                 let room = self.room_of(node, id, name)?;
                 access::check_unambiguous(&self.state, self.sessions.account(id), name, room)?;
                 room
             }
         };
         Ok((room, name))
+    }
+
+    /// Refuses a name that the session's user knows only from a void rename, and says why their room
+    /// is gone. A join or a message would otherwise create another room without any explanation.
+    fn check_not_lost(&self, id: SessionId, name: &str) -> Result<(), Refusal> {
+        match self.state.room_lost_under(self.sessions.account(id), name) {
+            Some(_) => Err(Denied::VoidJoin.to_refusal(name, Permission::Find)),
+            None => Ok(()),
+        }
     }
 
     /// Resolves a room for a join or message, which may create it. A room that the user must not
@@ -165,6 +175,7 @@ impl Chat {
             return Err(refusal);
         }
 
+        self.check_not_lost(id, name)?;
         let current = self.id_for_name(node, id, name)?;
         let Some(room) = self.resolve_by_send_time(node, id, mid, current, name) else {
             let reason = text!(

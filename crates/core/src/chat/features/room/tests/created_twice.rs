@@ -7,7 +7,7 @@ use crate::chat::features::durability::{ResendRestriction, UnreplicatedRestricti
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::room::add::AddMember;
 use crate::chat::features::room::leave::LeaveRoom;
-use crate::chat::features::room::naming::{DeleteRoom, MakeRoom, RenameRoom};
+use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, RoomRules, SetRoom, Writers};
 use crate::chat::features::room::webhooks::{CreateWebhook, CreatedWebhook, PostWebhook};
 use crate::chat::features::user_ref::UserRef;
@@ -16,12 +16,15 @@ use crate::chat::registers::{self, CREATION_MARK};
 use crate::chat::state::ReplicatedState;
 use crate::chat::tests::cluster::{Cluster, User, updates_of};
 use crate::chat::tests::transcript::show;
-use crate::chat::tests::world::room;
+use crate::chat::tests::world::{guest, room};
 use crate::io::Input;
 use crate::types::event::{Rank, Retention};
 use crate::types::id::{RoomId, ServerName};
+use crate::types::time::Hlc;
 use crate::wire::frame::SERVER_MINOR;
-use crate::wire::session::Mode;
+use crate::wire::session::{
+    Attach, CLIENT_MINOR, ClosedWhy, Item, Mode, Opened, Request, RoomClosed,
+};
 
 const NAME: &str = "payroll";
 const SECRET: &str = "everyone gets a raise";
@@ -183,6 +186,48 @@ fn nothing_that_the_stranger_did_as_founder_counts_in_the_private_room() {
         // Fred's role doesn't return with his membership.
         cluster.succeeds(&ann, &add(&fred));
         assert_members(&cluster.converged(), &[&ann, &fred]);
+    }
+}
+
+#[test]
+fn stranger_who_renamed_their_room_is_told_why_under_that_name() {
+    const LATER_NAME: &str = "layoffs";
+    let rename = |name: &str| RenameRoom { room: payroll(), name: name.into() };
+    let find = |name: &str| FindRoom { name: name.into() };
+
+    for is_eve_first in [true, false] {
+        let Partition { mut cluster, ann, bob, eve, .. } = Partition::with_two_rooms(is_eve_first);
+        cluster.succeeds(&eve, &rename("wages"));
+        cluster.succeeds(&ann, &rename(LATER_NAME));
+        let since = Hlc::at_ms(cluster.servers.now.wall_ms);
+        cluster.heal();
+
+        let received: String = cluster.take(&eve).iter().map(show).collect();
+        assert!(received.contains(CLOSED_NAME_CONTESTED), "{received}");
+        assert!(!received.contains(LATER_NAME), "{received}");
+
+        assert!(cluster.submit(&eve, &find("wages")).ends_with(CLOSED_NAME_CONTESTED));
+        assert!(cluster.history(&eve, &room("wages")).ends_with(CLOSED_NAME_CONTESTED));
+        assert!(cluster.submit(&bob, &find("wages")).starts_with("Unknown"));
+
+        // Another of Eve's devices had the room open, and was away during the merge.
+        let device = cluster.connect(0);
+        let rooms = vec![Opened { room: "wages".into(), since }];
+        let token = eve.token.clone();
+        let attach = Attach { minor: CLIENT_MINOR, token, nick: None, rooms, ..guest("") };
+        cluster.request(&device, |_, _| Request::Attach(attach.clone()));
+
+        let closed = cluster.received.iter().find_map(|item| match &**item {
+            Item::Welcome(welcome) => Some(welcome.closed.clone()),
+            _ => None,
+        });
+        let why = ClosedWhy::Kicked { by: String::new(), reason: CLOSED_NAME_CONTESTED.into() };
+        assert_eq!(closed, Some(vec![RoomClosed { room: payroll(), name: "wages".into(), why }]));
+
+        // Only an explicit creation takes the name.
+        assert!(cluster.send(&eve, &room("wages"), "hello").ends_with(CLOSED_NAME_CONTESTED));
+        cluster.succeeds(&eve, &MakeRoom { name: "wages".into() });
+        assert!(!cluster.history(&eve, &room("wages")).ends_with(CLOSED_NAME_CONTESTED));
     }
 }
 

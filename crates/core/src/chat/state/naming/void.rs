@@ -1,0 +1,29 @@
+//! Recognises the names that a room was given under a void creation. `state/creations.rs` explains
+//! what is void.
+//!
+//! Such a name leads nowhere and is free. But it is the only name under which the users of that
+//! creation know the room, so they are told why it is gone.
+
+use crate::chat::registers::ROOM;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::rules::name_subkey;
+use crate::store::register::RegisterKey;
+use crate::types::id::{AccountId, RoomId};
+
+impl ReplicatedState {
+    /// The room that a user knew under this name, before both the rename and their entry into the
+    /// room became void. Returns `None` if the name leads to a room now.
+    pub(crate) fn room_lost_under(&self, account: AccountId, name: &str) -> Option<RoomId> {
+        if self.find(name).is_some() {
+            return None;
+        }
+
+        // Only void renames are overruled, so this reveals none of the private room's own names.
+        let wanted = name_subkey(name);
+        let mut renamed = self.overruled.keys().filter_map(|register| match *register {
+            RegisterKey::Feature(ROOM, room, subkey) if subkey == wanted => Some(room),
+            _ => None,
+        });
+        renamed.find(|room| self.has_void_entry(*room, account))
+    }
+}
