@@ -9,6 +9,7 @@
 //! advice never suggests that to them.
 
 use chatty_protocol::features::cause::Cause;
+use chatty_protocol::features::fixed_texts::CLOSED_NAME_CONTESTED;
 use chatty_protocol::features::moderation::removed::Rejoin;
 use chatty_protocol::features::room::naming::DELETED_REASON;
 use chatty_protocol::features::room::policy::Door;
@@ -56,6 +57,8 @@ impl Conversations {
             None => tr!("view-closed", "{cause}.", cause),
         };
         conversation.status = ConversationStatus::Removed(cause);
+        conversation.was_contested = matches!(&closed.why,
+            ClosedWhy::Kicked { by, reason } if by.is_empty() && reason == CLOSED_NAME_CONTESTED);
         self.show_note(conv, EntryKind::Error, text, session);
     }
 }

@@ -78,6 +78,8 @@ pub(crate) struct Conversation {
     /// Whether the next message from the main composer is urgent.
     pub(crate) is_draft_urgent: bool,
     pub(crate) status: ConversationStatus,
+    /// Whether the user's last removal was because someone else's private room has replaced theirs.
+    pub(crate) was_contested: bool,
     /// Whether opening the room also joins it, or only watches it. It stays `Join` until the room
     /// is open, so a join that is requested offline happens as soon as a server responds.
     pub(crate) mode: Mode,
@@ -175,6 +177,11 @@ impl Conversation {
             || self.timeline.refused().next().is_some()
     }
 
+    /// Whether the user is out of this room because its creation is void, as are their changes to it.
+    pub(crate) const fn is_void(&self) -> bool {
+        self.was_contested && matches!(self.status, ConversationStatus::Removed(_))
+    }
+
     /// Whether this is a room that the user tried to open but was refused: it counts as removed,
     /// the conversation list lacks it, and no server has sent anything of it.
     pub(crate) fn was_never_opened(&self) -> bool {
@@ -210,6 +217,7 @@ impl Conversation {
             thread_drafts: ThreadDrafts::default(),
             is_draft_urgent: false,
             status: ConversationStatus::Listed,
+            was_contested: false,
             mode: Mode::Watch,
             is_newly_created: false,
             counts: UnreadCounts::default(),

@@ -58,6 +58,15 @@ struct Arrival {
     is_hidden: bool,
 }
 
+/// The note which says that the user's changes are replicated, or that they are only stored.
+fn change_status_text(is_replicated: bool) -> String {
+    if is_replicated {
+        tr!("view-change-replicated", "Your changes are now on a majority of the servers.")
+    } else {
+        tr!("view-change-stored", STORED_WARNING)
+    }
+}
+
 impl View {
     /// Handles an event of the client state machine. Its texts are already translated.
     pub(super) fn on_event(&mut self, event: ClientEvent) {
@@ -92,6 +101,7 @@ impl View {
                     panel.forget(closed.room);
                 }
                 self.conversations.on_closed(&closed, &self.session);
+                self.retract_change_status(ConversationId::Room(closed.room));
                 self.sync_imported();
             }
             // The user was renamed elsewhere. `taken` is a wanted nickname that wasn't free.
@@ -279,13 +289,28 @@ impl View {
 
     /// Tells the user whether their changes are replicated, or so far only stored.
     fn show_change_status(&mut self, status: &ChangeStatus) {
-        let text = match status.level {
-            Some(Level::Replicated) => {
-                tr!("view-change-replicated", "Your changes are now on a majority of the servers.")
-            }
-            _ => tr!("view-change-stored", STORED_WARNING),
+        // A void change is replicated like any other, but nothing of it is saved.
+        let is_replicated = status.level == Some(Level::Replicated);
+        if is_replicated && self.conversations.active().is_some_and(Conversation::is_void) {
+            return;
+        }
+        self.show_in_active(EntryKind::Info, change_status_text(is_replicated));
+    }
+
+    /// Removes the notes of [`Self::show_change_status`] from a room that has turned out to be void.
+    /// The changes may be replicated before the user's server learns that.
+    fn retract_change_status(&mut self, conv: ConversationId) {
+        let Some(room) = self.conversations.get_mut(&conv).filter(|room| room.is_void()) else {
+            return;
         };
-        self.show_in_active(EntryKind::Info, text);
+
+        let texts = [true, false].map(change_status_text);
+        let is_status =
+            |entry: &&RawEntry| entry.kind == EntryKind::Info && texts.contains(&entry.text);
+        let notes: Vec<_> = room.timeline.unsent().filter(is_status).map(|note| note.id).collect();
+        for id in notes {
+            room.timeline.remove(id);
+        }
     }
 
     /// Handles a live entry. `line` is the entry in the form in which the server has sent it.

@@ -1,5 +1,7 @@
 //! What a user is shown when the next server lacks what the last one had.
 
+use chatty_protocol::features::durability::ChangeStatus;
+use chatty_protocol::features::fixed_texts::CLOSED_NAME_CONTESTED;
 use chatty_protocol::session::{Code, Refused};
 
 use super::*;
@@ -43,5 +45,36 @@ fn private_room_that_the_next_server_lacks_is_no_longer_shown_as_private() {
 
         assert_eq!(front_end.screen().active.unwrap().is_private, is_known);
         assert_eq!(shown_texts(&mut front_end).contains("Anyone may be able to read"), !is_known);
+    }
+}
+
+#[test]
+fn changes_are_not_confirmed_in_a_room_whose_creation_is_void() {
+    let key = Key { hlc: Hlc::at_ms(MS), origin: Origin::new(9), seq: 1 };
+    let status = |level| ChangeStatus::new(Mid::at(MS, 1), key, level).to_item();
+
+    for reason in [CLOSED_NAME_CONTESTED, "spam"] {
+        for is_closed_first in [true, false] {
+            let mut front_end =
+                TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+            front_end.item(status(None));
+            front_end.item(status(Some(Level::Stored)));
+
+            let why = ClosedWhy::Kicked { by: String::new(), reason: reason.into() };
+            let closed = RoomClosed { room: RoomId::public("deck"), name: "deck".into(), why };
+            let mut items = vec![status(Some(Level::Replicated)), Item::RoomClosed(closed)];
+            if is_closed_first {
+                items.reverse();
+            }
+            for item in items {
+                front_end.item(item);
+            }
+
+            let shown = shown_texts(&mut front_end);
+            let is_void = reason == CLOSED_NAME_CONTESTED;
+            assert_eq!(shown.contains("during a network outage"), is_void, "{shown}");
+            assert_eq!(shown.contains("a majority of the servers"), !is_void, "{shown}");
+            assert_eq!(shown.contains("Your changes are now"), !is_void, "{shown}");
+        }
     }
 }
