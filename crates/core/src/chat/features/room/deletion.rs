@@ -117,10 +117,11 @@ fn delete_next_messages(context: &mut RequestContext<'_>, room: RoomId) -> Resul
     };
 
     for entry in &entries {
+        let Some(message) = entry.event.identity() else { continue };
         let root = entry.event.details().reply.map(|reply| reply.root);
         let tombstone = AnnotationKind::Tombstone { root };
         let mid = context.new_mid();
-        context.annotate_as(context.account(), mid, entry.event.identity(), tombstone)?;
+        context.annotate_as(context.account(), mid, message, tombstone)?;
     }
 
     let is_last_step = entries.len() < MESSAGES_PER_STEP;
