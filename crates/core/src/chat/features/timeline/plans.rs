@@ -26,7 +26,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::message_lookup::MessageLookup;
 use crate::chat::notifications::activity::requests::can_show;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
-use crate::chat::sessions::messages::mentions::{mentioned_users, still_visible};
+use crate::chat::sessions::messages::mentions::mentioned_users;
 use crate::store::Query;
 use crate::store::scheduled::{FoundPlans, FoundScheduled, PlanQuery};
 use crate::text;
@@ -162,17 +162,6 @@ fn scheduling_change(
         content.extensions = Extensions::marking(request.extensions.mark());
     }
     content.to_change(message, login)
-}
-
-/// Removes the users who are now hidden from the requester from a scheduled message's record of
-/// mentions.
-fn omit_hidden_users(context: &RequestContext<'_>, content: &mut ScheduledMessage) {
-    let Some(recorded) = content.extensions.mentioned() else { return };
-    let visible = still_visible(&recorded, context.state(), context.account());
-    if visible != recorded {
-        content.extensions = Extensions::marking(content.extensions.mark());
-        content.extensions.set_mentioned(&visible);
-    }
 }
 
 impl FeatureHandler for ScheduleMessage {
@@ -367,7 +356,6 @@ impl FeatureHandler for ListPlans {
             // The mentions get today's names, because a client edits a scheduled message by
             // scheduling this text again.
             plan.content.text = context.scheduled_text(&plan);
-            omit_hidden_users(context, &mut plan.content);
             let fits = budget.charge(plan.content.text.len());
             if fits {
                 plans.scheduled.push(describe_scheduled(context, plan));

@@ -189,7 +189,7 @@ pub(crate) fn mentioned_users(
 
 /// The part of a record that its author can still see. A user can become hidden from the author
 /// after a text was written.
-pub(crate) fn still_visible(
+fn still_visible(
     recorded: &MentionedUsers,
     state: &ReplicatedState,
     author: AccountId,

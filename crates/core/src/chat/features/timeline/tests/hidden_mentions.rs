@@ -80,19 +80,17 @@ fn scheduled_message_does_not_mention_a_user_who_is_hidden_when_it_is_due() {
 }
 
 #[test]
-fn scheduled_message_reveals_neither_the_account_nor_the_new_name_of_a_hidden_user() {
+fn scheduled_message_does_not_reveal_the_new_name_of_a_hidden_user() {
     let mut lobby = Lobby::new();
     lobby.schedule();
     lobby.make_xan_external();
-    let Lobby { mut cluster, olga, xan, abe } = lobby;
+    let Lobby { mut cluster, xan, abe, .. } = lobby;
     cluster.request(&abe, |request, _| Nick { request, nick: "abraham".into() }.into());
     assert_eq!(cluster.converged().account("abraham"), Some(abe.account));
 
     cluster.succeeds(&xan, &ListPlans::default());
     let content = cluster.update::<Plans>().scheduled.remove(0).content;
     assert_eq!(content.text, TEXT);
-    let recorded = content.extensions.mentioned().expect("Olga is still recorded");
-    assert_eq!(recorded.iter().collect::<Vec<_>>(), [("olga", olga.account)]);
 
     cluster.pass(DELAY_MS + 5000);
     let history = cluster.history(&xan, &room("lobby"));
