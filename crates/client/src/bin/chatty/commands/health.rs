@@ -6,7 +6,7 @@
 //! don't make the command fail.
 
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use chatty_client::{Cluster, query, sanitize};
 use chatty_protocol::types::problem::Problem;
@@ -17,6 +17,9 @@ use super::survey::{self, NoAnswer};
 use crate::Trouble;
 use crate::args::Args;
 use crate::output::printer::{self, Paint, Printer};
+
+/// A link on which a status query takes longer than this counts as slow.
+const FAST_ANSWER: Duration = Duration::from_secs(1);
 
 // The terminal's SGR parameters for these colours.
 const RED: &str = "31";
@@ -130,19 +133,21 @@ async fn query_server(
     address: String,
     limit: Duration,
 ) -> Result<ServerReport, NoAnswer> {
-    // A timeout says nothing about the server's version.
-    let result = query_health(&cluster, &address, limit).await;
-    if result.is_ok() || survey::is_timeout(&result) {
-        return result;
+    if let Ok(report) = query_health(&cluster, &address, limit).await {
+        return Ok(report);
     }
 
     // Either the server is down, or it is too old for the health query. Old servers do answer the
     // status query. If that succeeds, repeat the health query, because a current server may just
     // have started.
+    let began = Instant::now();
     let status_query = query::short_status(&cluster, query::Route::Direct(&address), limit);
     let status = survey::timed(limit, status_query).await?.status;
+    let is_link_slow = began.elapsed() > FAST_ANSWER;
+
+    // An old server ignores the health query. But on a slow link, a timeout proves nothing.
     let result = query_health(&cluster, &address, limit).await;
-    if result.is_ok() || survey::is_timeout(&result) {
+    if result.is_ok() || (is_link_slow && survey::is_timeout(&result)) {
         return result;
     }
 
