@@ -55,6 +55,7 @@ use crate::chat::state::ReplicatedState;
 use features::invite::uses::InvitationUses;
 use features::room::modes::ModesBefore;
 use history::cache::HistoryCache;
+use history::deleted_creations::DeletionScans;
 use history::positions::Positions;
 use history::read_markers::ReadMarkers;
 use history::retention::RetentionState;
@@ -96,6 +97,7 @@ pub(crate) struct Chat {
     pub(crate) gateways: Gateways,
     /// The progress of setting retention cutoffs and of erasing messages.
     pub(crate) retention: RetentionState,
+    pub(crate) deletion_scans: DeletionScans,
     /// Asks some clients to move if this server has clearly more than the others.
     pub(crate) balance: Balance,
     /// Keeps the clients' server lists current, and moves them away if this server is being
@@ -164,6 +166,7 @@ impl Chat {
             pushes: Pushes::load(&state, loaded, now.time),
             emails: email::Emails::load(&state, now.time),
             retention: RetentionState::new(node, &state, now),
+            deletion_scans: DeletionScans::new(&state, now),
             scheduler: scheduler::Scheduler::new(&state, now.time),
             restrictions: Restrictions::load(node, &state, loaded),
             state,
@@ -199,6 +202,7 @@ impl Chat {
     pub(crate) fn handle_timeout(&mut self, node: &mut Node, now: Now) {
         availability::check(self, node, now.time);
         self.retention_timeout(node, now);
+        self.deletion_scan_timeout(node, now);
         self.sessions_timeout(node, now);
         // Updates the conversation lists of the sessions that follow their account.
         self.follow_timeout(node, now);
@@ -230,6 +234,7 @@ impl Chat {
             self.sessions.subscriptions.next_deadline(),
             self.gateways.next_deadline(),
             self.retention.next_deadline(),
+            self.deletion_scans.next_deadline(),
             self.marks.next_deadline(),
             self.activity.next_deadline(),
             self.positions.next_deadline(),
@@ -359,6 +364,8 @@ impl Chat {
             self.changed(now, room);
         }
 
+        self.schedule_deletion_scan(node, now, entry);
+
         // An earlier copy of a message moves it within its timeline. If retention is counting a
         // room's messages, it may then count that message twice.
         self.retention.moved |= matches!(outcome, Outcome::Moved { .. });
@@ -375,6 +382,8 @@ impl Chat {
     pub(crate) fn read_done(&mut self, node: &mut Node, now: Now, token: ReadToken, rows: Rows) {
         if self.retention.expects(token) {
             self.retention_read(node, now, rows);
+        } else if self.deletion_scans.expects(token) {
+            self.on_deletion_scan_read(node, now, rows);
         } else if self.pushes.reminders.expects(token) {
             let Notifiers { pushes, context, .. } = Notifiers::of(self);
             for effect in pushes.on_read(&context, node, now, rows) {

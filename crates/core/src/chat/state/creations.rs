@@ -179,6 +179,31 @@ impl ReplicatedState {
         self.shadows.keys().filter_map(voidable_in)
     }
 
+    /// The creations under which a room was deleted, whether or not those deletions are void.
+    pub(crate) fn deleted_creations(&self, room: RoomId) -> Vec<Origin> {
+        let register = registers::room_deletion(room).raw();
+        let Some(stored) = self.stored(&register) else { return Vec::new() };
+
+        let shadows = self.shadows.get(&register).into_iter().flatten();
+        let deletions = shadows.chain([stored]).filter_map(Register::winner);
+        deletions.filter_map(|key| self.creation_under(room, key.event())).collect()
+    }
+
+    /// The rooms whose stored deletion is void.
+    pub(crate) fn rooms_with_overruled_deletion(&self) -> impl Iterator<Item = RoomId> {
+        self.overruled.keys().filter_map(|register| match *register {
+            RegisterKey::Feature(ROOM, room, DELETED) => Some(room),
+            _ => None,
+        })
+    }
+
+    /// Whether a `Change` event may delete its room, or void a deletion.
+    pub(crate) fn can_change_deletion(event: &Event) -> bool {
+        event.change().is_some_and(|change| {
+            change.feature == PRIVATE_CREATION || (change.feature, change.about) == (ROOM, DELETED)
+        })
+    }
+
     /// The event that voids this creation of a room, or `None` if the creation is not void.
     pub(crate) fn voided_by(&self, room: RoomId, creation: Origin) -> Option<Key> {
         let verdict = self.verdict(room)?;

@@ -6,10 +6,8 @@
 //! being sent elsewhere at that moment are deleted too. The name is unavailable until that time has
 //! passed, because a message in flight would otherwise recreate the room.
 //!
-//! A server at a site that is away may have a private room of the same name, and so of the same ID.
-//! That room must outlive this deletion, and its members must not read what was deleted. A cutoff
-//! can't tell the two rooms' messages apart. So if some server hasn't heard of the room, its
-//! messages are first deleted one by one.
+//! If some server hasn't heard of the room, it may have a private room of the same name, which must
+//! outlive this deletion. The cutoff then waits: see `history/deleted_creations.rs`.
 
 use chatty_protocol::features::room::naming::DeleteRoom;
 
@@ -17,16 +15,10 @@ use crate::bugs::bug;
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
-use crate::chat::message_lookup::MessageLookup;
 use crate::chat::registers;
 use crate::text;
-use crate::types::annotation::AnnotationKind;
 use crate::types::audit::AuditAction;
-use crate::types::id::RoomId;
 use crate::wire::session::ErrorReason;
-
-/// How many messages one run of the request deletes one by one.
-const MESSAGES_PER_STEP: usize = 128;
 
 /// Checks that the requester can delete the room. The cluster's owner gets a more helpful refusal.
 fn authorize_deletion(
@@ -53,9 +45,6 @@ impl FeatureHandler for DeleteRoom {
         context.mark_creation(self.room)?;
         let is_contested = context.is_creation_unknown_elsewhere(self.room);
         if is_contested {
-            if !delete_next_messages(context, self.room)? {
-                return Ok(());
-            }
             context.yield_private_creations(self.room)?;
         }
 
@@ -106,27 +95,4 @@ fn refusal_for_owner(request: &DeleteRoom, context: &RequestContext<'_>) -> Opti
         name
     );
     Some((ErrorReason::Forbidden, reason))
-}
-
-/// Deletes the next of a room's messages, and returns whether those were the last. If not, the
-/// request runs again.
-fn delete_next_messages(context: &mut RequestContext<'_>, room: RoomId) -> Result<bool, Refusal> {
-    let MessageLookup::Several(entries) = context.lookup.clone() else {
-        context.look_up_newest(room, MESSAGES_PER_STEP);
-        return Ok(false);
-    };
-
-    for entry in &entries {
-        let Some(message) = entry.event.identity() else { continue };
-        let root = entry.event.details().reply.map(|reply| reply.root);
-        let tombstone = AnnotationKind::Tombstone { root };
-        let mid = context.new_mid();
-        context.annotate_as(context.account(), mid, message, tombstone)?;
-    }
-
-    let is_last_step = entries.len() < MESSAGES_PER_STEP;
-    if !is_last_step {
-        context.rerun_when_durable();
-    }
-    Ok(is_last_step)
 }

@@ -23,7 +23,7 @@ use crate::store::audit::AuditQuery;
 use crate::store::{Query, Selection};
 use crate::types::content::Content;
 use crate::types::event::Identity;
-use crate::types::id::{AccountId, EventId, RoomId};
+use crate::types::id::{AccountId, EventId};
 use crate::types::image::ImageId;
 use crate::types::time::Key;
 use crate::types::vector::Vector;
@@ -122,14 +122,6 @@ impl RequestContext<'_> {
     pub(crate) fn look_up_all(&mut self, messages: Vec<Identity>) {
         let purpose = ReadPurpose::Lines(Box::new(self.raw_request.clone()));
         self.start_read(purpose, Query::Lines(messages));
-    }
-
-    /// Starts a lookup whose result is up to `limit` of a room's newest messages. The handler must
-    /// not show them to the requester.
-    pub(crate) fn look_up_newest(&mut self, room: RoomId, limit: usize) {
-        let purpose = ReadPurpose::Lines(Box::new(self.raw_request.clone()));
-        let within = self.node.broadcast.durable().clone();
-        self.start_read(purpose, Query::Page { room, before: Key::MAX, limit, within });
     }
 
     /// Starts a query whose result is sent as a page of a room. The page says whether this server's

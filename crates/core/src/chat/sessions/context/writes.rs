@@ -162,15 +162,10 @@ impl RequestContext<'_> {
         self.change_as(author, registers::admission(room, account), &()).map(drop)
     }
 
-    /// An ID for an additional write, by which no retry has to be recognized.
-    pub(crate) fn new_mid(&mut self) -> Mid {
-        Mid::at(self.now.wall_ms, self.node.rng.bits128())
-    }
-
     /// Writes a join on a user's behalf.
     pub(crate) fn write_join(&mut self, room: RoomId, account: AccountId) -> Result<(), Refusal> {
         let register = RegisterKey::Member(room, account);
-        let mid = self.new_mid();
+        let mid = Mid::at(self.now.wall_ms, self.node.rng.bits128());
         let join = Body::Join(Join { nick: self.nick_of(account) });
         let identity = Identity { room, account, mid };
         let body = EncodedBody::from(&join);

@@ -309,6 +309,7 @@ impl Draft<'_> {
         }
 
         let bytes = self.encode(chat, node, now, &trailing_fields, attention)?;
+        chat.mark_before_message(node, now, room);
         // Without a session, there is no earlier timestamp that the message must follow.
         let seen = Hlc::default();
         let key = node

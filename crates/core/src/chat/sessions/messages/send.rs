@@ -352,6 +352,7 @@ impl Chat {
         let manner = if extras.is_literal { Manner::Said } else { manner_of(body) };
         let trailing_fields = TrailingFields { mentions, access, manner };
         let bytes = draft.encode(self, node, now, &trailing_fields, attention).map_err(refused)?;
+        self.mark_before_message(node, now, room);
         let key = node
             .append_kind(now, seen, (room, author, send.mid), (body.kind(), bytes))
             .map_err(|reason| refusal(request, ErrorReason::Invalid, reason))?;

@@ -133,6 +133,15 @@ impl Chat {
         }
     }
 
+    /// Appends the mark that has to precede a message, if it needs one. The mark decides whether the
+    /// message goes with a deleted creation (`history/deleted_creations.rs`).
+    pub(crate) fn mark_before_message(&mut self, node: &mut Node, now: Now, room: RoomId) {
+        let Some(created) = self.state.written_by(&RegisterKey::Room(room)) else { return };
+        if !is_everywhere(node, created.event()) || self.state.has_private_creation(room) {
+            self.mark_creation(node, now, room);
+        }
+    }
+
     /// Makes sure that this server's next writes to an existing room are marked as they need to be.
     pub(crate) fn mark_creation(&mut self, node: &mut Node, now: Now, room: RoomId) {
         let Some(created) = self.state.written_by(&RegisterKey::Room(room)) else { return };

@@ -18,8 +18,9 @@ use crate::chat::tests::cluster::{Cluster, User, updates_of};
 use crate::chat::tests::transcript::show;
 use crate::chat::tests::world::{guest, room};
 use crate::io::Input;
+use crate::kit;
 use crate::types::event::{Rank, Retention};
-use crate::types::id::{RoomId, ServerName};
+use crate::types::id::{Mid, RequestId, RoomId, ServerName};
 use crate::types::time::Hlc;
 use crate::wire::frame::SERVER_MINOR;
 use crate::wire::session::{
@@ -504,7 +505,7 @@ fn private_room_survives_the_strangers_deletion() {
 }
 
 #[test]
-fn deleting_a_room_that_a_site_has_not_heard_of_erases_all_its_messages_at_once() {
+fn deleting_a_room_that_a_site_has_not_heard_of_erases_all_its_messages() {
     let (mut cluster, _, eve) = with_site_away();
     joins(&mut cluster, &eve);
     for number in 0..300 {
@@ -515,6 +516,36 @@ fn deleting_a_room_that_a_site_has_not_heard_of_erases_all_its_messages_at_once(
     erase(&mut cluster);
 
     assert!(!cluster.is_stored(SECRET));
+}
+
+#[test]
+fn message_that_crosses_the_deletion_does_not_reach_the_private_namesake() {
+    let (mut cluster, ann, eve) = with_site_away();
+    let eve_elsewhere = cluster.second_device(2, &eve);
+    joins(&mut cluster, &ann);
+    cluster.succeeds(&ann, &set_policy(Door::Invited));
+    joins(&mut cluster, &eve);
+
+    // The third server has written nothing else to the room, and doesn't hear of the deletion.
+    let mid = Mid::at(cluster.servers.now.wall_ms, 1 << 40);
+    let deletion = kit::feature_request(RequestId(9000), mid, &DeleteRoom { room: payroll() });
+    cluster.servers.input(eve.server, Input::Request(eve.session, deletion));
+    cluster.servers.unlink(2);
+    cluster.send(&eve_elsewhere, &room(NAME), "too late");
+    assert!(cluster.is_stored("too late"));
+    bring_site_back(&mut cluster);
+    cluster.servers.link(0, 2);
+    cluster.servers.link(1, 2);
+    cluster.pass(5000);
+
+    // The servers that had the deleted room now serve the private one.
+    let ann_elsewhere = cluster.second_device(2, &ann);
+    cluster.send(&ann_elsewhere, &room(NAME), SECRET);
+    erase(&mut cluster);
+
+    let history = cluster.history(&ann, &room(NAME));
+    assert!(history.contains(SECRET), "{history}");
+    assert!(!cluster.is_stored("too late"));
 }
 
 #[test]
