@@ -54,6 +54,14 @@ const IRC_PORT_STEP: u16 = 10;
 /// How long to sleep between two checks of something that is being waited for.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
+/// Whether a signal or a debugger has stopped the server with this configuration file and data
+/// folder.
+pub(crate) fn is_paused(config_file: &Path, data: &Path) -> bool {
+    // Under `serve`, the command line doesn't name the configuration file.
+    Process::find(config_file).is_some_and(Process::is_paused)
+        || Process::find_paused_with(&data.join("lock")).is_some()
+}
+
 /// Creates the cluster on first use, starts any stopped servers, waits until all are linked, and
 /// prints the next steps.
 ///

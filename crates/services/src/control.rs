@@ -25,7 +25,8 @@ pub use client::{
 };
 #[doc(hidden)]
 pub use client::{
-    email, first_owner_link, has_owner, import, links, listen_address, ready, roster, settings, sso,
+    email, first_owner_link, has_owner, import, links, listen_address, ping, ready, roster,
+    settings, sso,
 };
 pub(crate) use socket::Socket;
 

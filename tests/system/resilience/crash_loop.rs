@@ -1,6 +1,8 @@
 //! A server that keeps crashing delays its own start.
 
-use std::fs;
+use std::fs::{self, File};
+use std::os::unix::net::UnixListener;
+use std::process::Stdio;
 
 use chatty_tests::{LONG, Server, TestCluster, system};
 
@@ -85,5 +87,32 @@ fn commands_find_stop_and_wake_a_waiting_server() {
         // The process that was waiting is the one that runs the server.
         server.check_running().unwrap();
         server.stop().unwrap();
+    }
+}
+
+#[test]
+fn dying_process_is_not_taken_for_a_running_server() {
+    let cluster = TestCluster::stopped(1);
+    let mut server = cluster.server("s1");
+    start_and_kill(&mut server);
+
+    for command in ["start", "restart"] {
+        // Like a killed process, hold the lock and the socket without answering.
+        let lock = File::create(server.data().join("lock")).unwrap();
+        lock.lock().unwrap();
+        let socket = server.data().join("control.sock");
+        if socket.exists() {
+            fs::remove_file(&socket).unwrap();
+        }
+        let listener = UnixListener::bind(&socket).unwrap();
+
+        let child = server.command(&[command]).stderr(Stdio::piped()).spawn().unwrap();
+        let connection = listener.accept().unwrap();
+        drop((connection, listener, lock));
+
+        let output = child.wait_with_output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        system::succeed(&mut server.command(&["status"])).unwrap();
+        system::succeed(&mut server.command(&["stop"])).unwrap();
     }
 }

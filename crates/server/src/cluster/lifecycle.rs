@@ -24,6 +24,7 @@ use chatty_services::system::console::{print_err, print_out};
 use chatty_services::{check, config};
 
 use super::home::Home;
+use super::service::Presence;
 use super::{Outcome, members, service};
 
 /// How long a server may take to move its clients before it is stopped.
@@ -54,9 +55,11 @@ pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
         .into());
     }
 
-    // Asking the server for its address shows whether it is running.
-    if let Err(error) = control::listen_address(&config) {
-        let ControlError::NotRunning { .. } = error else { return Err(error.into()) };
+    let presence = Presence::of(file, &config);
+    if presence == Presence::Silent {
+        return Err(service::describe_silence(&config).into());
+    }
+    if presence == Presence::Absent {
         let dir_option = Home::of(file)?.map(|home| home.dir_option()).unwrap_or_default();
         if WaitingProcess::find(&config.data).is_some() {
             return Err(format!(
@@ -117,6 +120,11 @@ pub(crate) fn start(file: &Path) -> Outcome {
 /// `limit` applies to the drain, and again to the wait afterwards. With `is_forced`, the restart
 /// goes ahead even if links are missing or the drain times out.
 pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome {
+    // A process that was just killed would fail the check and the drain, so let it exit first.
+    if let Ok(config) = config::load(file) {
+        Presence::settled(file, &config);
+    }
+
     let (config, _) = check::check(file)?;
     let home = Home::of(file)?.ok_or(NOT_OURS)?;
     let name = &config.name;

@@ -92,22 +92,83 @@ fn is_running(config: &Config) -> bool {
     control::listen_address(config).is_ok()
 }
 
+/// What a server's control socket shows about its process.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Presence {
+    /// The server has answered, or cannot answer because it is paused.
+    Running,
+    /// The socket is open, but nothing answers. A killed process keeps it open until it has exited.
+    Silent,
+    /// Nothing listens on the socket.
+    Absent,
+}
+
+impl Presence {
+    /// Asks the server whose configuration `config` was loaded from `file`.
+    pub(super) fn of(file: &Path, config: &Config) -> Self {
+        match control::ping(config) {
+            Ok(()) => Self::Running,
+            Err(ControlError::NotRunning { .. }) => Self::Absent,
+            Err(_) if crate::up::is_paused(file, &config.data) => Self::Running,
+            Err(_) => Self::Silent,
+        }
+    }
+
+    /// Like [`Self::of`], but first gives a process that holds the socket or the data folder some
+    /// time to either answer or exit.
+    pub(super) fn settled(file: &Path, config: &Config) -> Self {
+        let began = Instant::now();
+        loop {
+            let presence = Self::of(file, config);
+            let is_settled = match presence {
+                Self::Running => true,
+                Self::Silent => false,
+                Self::Absent => !is_in_use(&config.data),
+            };
+            if is_settled || began.elapsed() > EXIT_LIMIT {
+                return presence;
+            }
+            std::thread::sleep(POLL_INTERVAL);
+        }
+    }
+}
+
+/// The error for a server that is [`Presence::Silent`].
+pub(super) fn describe_silence(config: &Config) -> String {
+    format!("{} has a process that does not answer; see its log, and try again", config.name)
+}
+
+/// Whether a process holds the lock on this data folder.
+fn is_in_use(data: &Path) -> bool {
+    matches!(data_dir::check_free(data), Err(DataDirError::InUse { .. }))
+}
+
 /// Gives a server that was just removed some time to release its data folder.
 pub(super) fn await_exit(data: &Path) {
     let began = Instant::now();
-    let is_in_use = || matches!(data_dir::check_free(data), Err(DataDirError::InUse { .. }));
-    while is_in_use() && began.elapsed() < EXIT_LIMIT {
+    while is_in_use(data) && began.elapsed() < EXIT_LIMIT {
         std::thread::sleep(POLL_INTERVAL);
     }
 }
 
 /// Starts the server unless it is running, and waits until it answers. Returns its configuration.
 pub(super) fn start(home: &Home) -> Outcome<Config> {
-    if let Some(config) = running(home) {
-        return Ok(config);
+    let file = home.config_file();
+    let config = config::load(&file)?;
+
+    // A supervisor replaces a dying process by itself, so only the wait for an answer is needed.
+    let is_supervised = home.is_served || home.is_service;
+    let presence = if is_supervised {
+        Presence::of(&file, &config)
+    } else {
+        Presence::settled(&file, &config)
+    };
+    match presence {
+        Presence::Running => return Ok(config),
+        Presence::Silent if !is_supervised => return Err(describe_silence(&config).into()),
+        Presence::Silent | Presence::Absent => {}
     }
 
-    let config = config::load(&home.config_file())?;
     let log = home.dir.join("log");
 
     // This wakes a process that waits after crashes. A second one would compete with it.
@@ -129,7 +190,7 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
 
     let name = &config.name;
     let began = Instant::now();
-    while !is_running(&config) {
+    while control::ping(&config).is_err() {
         // `Ok(None)` means that the child is still running.
         let has_exited = child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None)));
         if has_exited {

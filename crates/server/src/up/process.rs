@@ -32,10 +32,20 @@ pub(super) struct Process {
 impl Process {
     /// Finds the server that runs with this configuration file.
     pub(super) fn find(config: &Path) -> Option<Self> {
+        Self::find_by(|pid| runs_with_config(pid, config))
+    }
+
+    /// Finds a paused process that has this file open.
+    pub(super) fn find_paused_with(file: &Path) -> Option<Self> {
+        let file = file.canonicalize().ok()?;
+        Self::find_by(|pid| is_paused(pid) && has_open(pid, &file))
+    }
+
+    fn find_by(is_wanted: impl Fn(Pid) -> bool) -> Option<Self> {
         // `/proc` has a folder for each process, whose name is the process's ID.
         let entries = fs::read_dir("/proc").ok()?.flatten();
         let numbers = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-        let pid = numbers.filter_map(Pid::from_raw).find(|pid| runs_with_config(*pid, config))?;
+        let pid = numbers.filter_map(Pid::from_raw).find(|pid| is_wanted(*pid))?;
         Some(Self { pid, start_time: Stat::read(pid)?.start_time })
     }
 
@@ -46,7 +56,7 @@ impl Process {
 
     /// Whether a signal or a debugger has stopped the process.
     pub(super) fn is_paused(self) -> bool {
-        Stat::read(self.pid).is_some_and(|stat| matches!(stat.state, STOPPED | TRACED))
+        is_paused(self.pid)
     }
 
     /// Whether the process has fully exited. A killed process loses its command line first, but
@@ -125,6 +135,16 @@ impl Stat {
         let start_time = fields.nth(18)?.parse().ok()?;
         Some(Self { state, start_time })
     }
+}
+
+fn is_paused(pid: Pid) -> bool {
+    Stat::read(pid).is_some_and(|stat| matches!(stat.state, STOPPED | TRACED))
+}
+
+/// Whether the process has the file with this canonical path open.
+fn has_open(pid: Pid, file: &Path) -> bool {
+    let Ok(descriptors) = fs::read_dir(format!("/proc/{pid}/fd")) else { return false };
+    descriptors.flatten().any(|entry| fs::read_link(entry.path()).is_ok_and(|path| path == file))
 }
 
 /// Whether the process is a server that runs with this configuration file.

@@ -279,16 +279,30 @@ pub fn links(config: &Config) -> Result<LinkSummary, ControlError> {
 /// [`ControlError::NotRunning`].
 #[doc(hidden)]
 pub fn listen_address(config: &Config) -> Result<Option<SocketAddr>, ControlError> {
-    let ask_for_address = || {
-        let mut pending = PendingCommand::send(&config.data, &Command::Where)?;
-        pending.set_reply_timeout(ANSWER_LIMIT)?;
-        pending.finish(|_| {})
-    };
-    match ask_for_address() {
+    match ask_for_address(config) {
         Ok(address) => Ok(address.parse().ok()),
         Err(error @ ControlError::NotRunning { .. }) => Err(error),
         Err(_) => Ok(None),
     }
+}
+
+/// Checks that a server answers on its control socket.
+///
+/// # Errors
+/// [`ControlError::NotRunning`], or [`ControlError::Interrupted`] if the socket is open but silent.
+#[doc(hidden)]
+pub fn ping(config: &Config) -> Result<(), ControlError> {
+    match ask_for_address(config) {
+        // An old server refuses the command, which is an answer too.
+        Ok(_) | Err(ControlError::Refused(_)) => Ok(()),
+        Err(error) => Err(error),
+    }
+}
+
+fn ask_for_address(config: &Config) -> Result<String, ControlError> {
+    let mut pending = PendingCommand::send(&config.data, &Command::Where)?;
+    pending.set_reply_timeout(ANSWER_LIMIT)?;
+    pending.finish(|_| {})
 }
 
 /// Asks a running server for a backup, and returns a reader of its bytes. If `with_keys` is true,
