@@ -73,6 +73,10 @@ fn commands_find_stop_and_wake_a_waiting_server() {
     assert!(status.contains("is waiting after repeated crashes"), "{status}");
     let reload = system::succeed(&mut server.command(&["reload"])).unwrap_err();
     assert!(reload.contains("is waiting after repeated crashes"), "{reload}");
+    let advice =
+        format!("`chatty-server start --dir {}`", server.data().parent().unwrap().display());
+    assert!(status.contains(&advice), "{status}");
+    assert!(reload.contains(&advice), "{reload}");
     system::succeed(&mut server.command(&["stop"])).unwrap();
     assert!(server.wait().unwrap().success());
 

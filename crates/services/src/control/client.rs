@@ -65,9 +65,16 @@ pub enum ControlError {
 /// Explains why nothing listens on the socket of this data folder.
 fn describe_not_running(data: &Path, source: &io::Error) -> String {
     if WaitingProcess::find(data).is_some() {
-        return "the server is waiting after repeated crashes, and will read its configuration when \
-                it starts; start it now with `chatty-server start`"
-            .to_owned();
+        // `--dir` names the folder with the configuration, which usually contains the data folder.
+        let data = std::path::absolute(data).unwrap_or_else(|_| data.to_owned());
+        let option = match data.parent().filter(|dir| dir.join("server.toml").exists()) {
+            Some(dir) => format!("--dir {}", dir.display()),
+            None => "--config FILE".to_owned(),
+        };
+        return format!(
+            "the server is waiting after repeated crashes, and will read its configuration when \
+             it starts; start it now with `chatty-server start {option}`"
+        );
     }
     format!(
         "no server uses this data folder ({source}); is it running, and do you have permission to \
