@@ -544,7 +544,10 @@ fn message_that_crosses_the_deletion_does_not_reach_the_private_namesake() {
     erase(&mut cluster);
 
     let history = cluster.history(&ann, &room(NAME));
-    assert!(history.contains(SECRET), "{history}");
+    assert!(history.contains(SECRET) && !history.contains("too late"), "{history}");
+
+    // A site learns what is replicated only with the pings, every 25 seconds.
+    cluster.pass(60_000);
     assert!(!cluster.is_stored("too late"));
 }
 
