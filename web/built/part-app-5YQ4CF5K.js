@@ -1,1 +1,0 @@
-import{t as a,u as b}from"./part-chunk-4Q7KZYWN.js";import"./part-chunk-PYEGQWCC.js";import"./part-chunk-WA7URQG7.js";import"./part-chunk-2B5P5IZF.js";import"./part-chunk-IOJIBTPB.js";export{b as App,a as renderFirstScreen};
