@@ -193,7 +193,8 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
     while control::ping(&config).is_err() {
         // `Ok(None)` means that the child is still running.
         let has_exited = child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None)));
-        if has_exited {
+        // A command that runs at the same time may have won the lock with its own process.
+        if has_exited && !is_in_use(&config.data) {
             return Err(format!("{name} did not start:\n  {}", last_lines(&log)).into());
         }
 

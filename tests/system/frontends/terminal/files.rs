@@ -34,6 +34,8 @@ fn upload_outlives_its_server_and_is_saved_without_overwriting() {
     cluster.user("cid").on("s2").upload("lobby", &other);
     bob.wait_for_text("[file: later.bin, 10 B]");
     bob.wait_for_text("[file: sea chart.bin, 3 MB] for tonight");
+    // Until s2 misses s1, it takes the copy there for available.
+    bob.wait_for_text("◉ ○ ●");
     bob.wait_until("the file is available", |screen| {
         !screen.contains("  upload") && !screen.contains("not available")
     });

@@ -137,7 +137,11 @@ impl Chat {
     /// message goes with a deleted creation (`history/deleted_creations.rs`).
     pub(crate) fn mark_before_message(&mut self, node: &mut Node, now: Now, room: RoomId) {
         let Some(created) = self.state.written_by(&RegisterKey::Room(room)) else { return };
-        if !is_everywhere(node, created.event()) || self.state.has_private_creation(room) {
+        let may_compete =
+            !is_everywhere(node, created.event()) || self.state.has_private_creation(room);
+
+        // A room without marks can't become void, and its cluster may have the oldest data format.
+        if may_compete && self.state.subjects(CREATION_MARK, room).next().is_some() {
             self.mark_creation(node, now, room);
         }
     }
