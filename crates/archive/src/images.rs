@@ -122,3 +122,6 @@ fn encode_shrunk(upright: &Pixels, side: usize) -> Option<Vec<u8>> {
 
 #[cfg(test)]
 mod tests;
+
+#[cfg(test)]
+mod budget_tests;

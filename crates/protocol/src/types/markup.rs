@@ -469,3 +469,6 @@ fn build_tree(
 
 #[cfg(test)]
 mod tests;
+
+#[cfg(test)]
+mod growth_tests;

@@ -179,6 +179,9 @@ fn add_unsupported_features(manifest: &Yaml, unsupported: &mut Vec<String>) {
 }
 
 #[cfg(test)]
+mod budget_tests;
+
+#[cfg(test)]
 mod tests {
     use super::*;
 
