@@ -9,14 +9,20 @@
 //! be indexed further, so a path such as `features["app_home"]["home_tab_enabled"]` needs no
 //! checks.
 
+mod budget;
+
+use std::fs::File;
+use std::io::Read as _;
 use std::path::Path;
 
 use chatty_client::{AppSurfaces, Shortcut};
 use chatty_protocol::features::app_views::SHORTCUTS_MAX;
 use chatty_protocol::features::apps::COMMAND_BYTES_MAX;
 use chatty_protocol::types::strings::encoding::decode_text;
-use yaml_rust2::{Yaml, YamlLoader};
+use yaml_rust2::Yaml;
 
+/// The largest manifest file. Real ones have a few kilobytes.
+const FILE_BYTES_MAX: usize = 1 << 20;
 /// The Slack events that chatty can send to an app.
 const SUPPORTED_EVENTS: [&str; 10] = [
     "app_home_opened",
@@ -62,7 +68,15 @@ pub(super) struct Manifest {
 
 /// Reads and parses a manifest file. The error is a message for the user.
 pub(super) fn read(path: &Path) -> Result<Manifest, String> {
-    let bytes = std::fs::read(path).map_err(|error| error.to_string())?;
+    let mut bytes = Vec::new();
+    File::open(path)
+        .and_then(|file| file.take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
+        .map_err(|error| error.to_string())?;
+    if bytes.len() > FILE_BYTES_MAX {
+        let mebibytes = FILE_BYTES_MAX >> 20;
+        return Err(format!("it is larger than {mebibytes} MiB; check that it is the manifest"));
+    }
+
     let text = decode_text(bytes)?;
     parse(&text)
 }
@@ -73,13 +87,7 @@ fn items(list: &Yaml) -> &[Yaml] {
 }
 
 fn parse(text: &str) -> Result<Manifest, String> {
-    // JSON is valid YAML unless it is indented with tabs, so reformat it with spaces first.
-    // Text that is not JSON goes to the YAML parser unchanged.
-    let reformatted_json =
-        serde_json::from_str::<serde_json::Value>(text).map(|json| format!("{json:#}"));
-    let yaml = reformatted_json.as_deref().unwrap_or(text);
-    let documents = YamlLoader::load_from_str(yaml)
-        .map_err(|error| format!("this is neither JSON nor YAML: {error}"))?;
+    let documents = budget::load(text).map_err(|error| error.to_string())?;
 
     // A YAML file can hold several documents. A "hash" is a mapping.
     let manifest = documents
