@@ -8,6 +8,7 @@
 //! A camera often stores a photo rotated or mirrored, with an *orientation* tag that says how to
 //! turn it. An image is *upright* once it has been turned that way.
 
+mod chunks;
 mod orientation;
 mod pixels;
 mod strip;
@@ -16,6 +17,7 @@ use bytes::Bytes;
 use chatty_protocol::types::file::Dimensions;
 use chatty_protocol::types::image::check_image;
 
+pub use chunks::check_chunks;
 use orientation::Orientation;
 use pixels::Pixels;
 pub use strip::is_unsupported_photo;
@@ -74,8 +76,9 @@ fn upright_dimensions(image: &[u8], orientation: Orientation) -> Option<Dimensio
 }
 
 /// Removes the metadata of a JPEG, PNG or WebP image, except for its orientation. Returns `None` if
-/// the image is malformed. Other formats are returned unchanged.
+/// the image is malformed or fails [`check_chunks`]. Other formats are returned unchanged.
 pub fn without_metadata(image: &Bytes) -> Option<Bytes> {
+    check_chunks(image).ok()?;
     strip::strip(image.clone(), Orientation::of(image))
 }
 
@@ -88,6 +91,7 @@ pub fn fit(image: &[u8], kind: Kind) -> Result<Vec<u8>, &'static str> {
     if image.len() > SOURCE_BYTES_MAX {
         return Err("the image is larger than 32 MiB");
     }
+    check_chunks(image)?;
     let image = without_metadata(&Bytes::copy_from_slice(image)).ok_or("the image is damaged")?;
     // Servers apply the same check, which limits an image's bytes and pixels.
     if check_image(&image).is_ok() {

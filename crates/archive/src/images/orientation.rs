@@ -9,6 +9,7 @@ use bytes::Bytes;
 use chatty_protocol::types::file::sniff;
 use img_parts::{DynImage, ImageEXIF as _};
 
+use super::chunks::check_chunks;
 use super::strip::jpeg_exif;
 
 /// The number of the orientation tag.
@@ -36,12 +37,14 @@ impl Orientation {
     }
 
     fn read_tag(image: &Bytes) -> Option<Self> {
-        let value = if sniff(image) == Some("image/jpeg") {
-            orientation_in(jpeg_exif(image)?)?
-        } else {
-            // An unknown format is `Ok(None)`.
-            let container = DynImage::from_bytes(image.clone()).ok()??;
-            orientation_in(&container.exif()?)?
+        let value = match sniff(image)? {
+            "image/jpeg" => orientation_in(jpeg_exif(image)?)?,
+            "image/png" | "image/webp" => {
+                check_chunks(image).ok()?;
+                let container = DynImage::from_bytes(image.clone()).ok()??;
+                orientation_in(&container.exif()?)?
+            }
+            _ => return None,
         };
         u8::try_from(value).ok().filter(|value| (1..=8).contains(value)).map(Self)
     }

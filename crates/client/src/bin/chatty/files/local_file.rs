@@ -108,6 +108,7 @@ impl LocalFile {
 fn prepare_image(name: &str, original: Bytes, metadata: Metadata) -> io::Result<Source> {
     let image = match metadata {
         Metadata::Strip => {
+            images::check_chunks(&original).map_err(unstrippable)?;
             images::without_metadata(&original).ok_or_else(|| unstrippable("it is damaged"))?
         }
         Metadata::Keep => original,
