@@ -9,6 +9,7 @@ apps-admin-name = Name
 apps-commands = Befehle, etwa /deploy
 apps-url = Anfrage-URL, falls sie keinen Socket Mode nutzt
 apps-secrets = Gib der App diese Variablen. Sie werden nicht noch einmal angezeigt.
+apps-secrets-warning = Ein Programm, das SLACK_API_URL ignoriert, sendet diese Token an Slack. Die Datei aus „chatty app preload“ verhindert das nur bei Slacks eigenen SDKs für Python und Node. Stell in jedem anderen Programm die Adresse der API ein, bevor du es startest.
 apps-done = Fertig
 apps-save = Speichern
 apps-saved = Gespeichert.

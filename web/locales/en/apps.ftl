@@ -9,6 +9,7 @@ apps-admin-name = Name
 apps-commands = Commands, such as /deploy
 apps-url = Request URL, unless it uses Socket Mode
 apps-secrets = Give these variables to the app. They are not shown again.
+apps-secrets-warning = A program that ignores SLACK_API_URL sends these tokens to Slack. The file from “chatty app preload” prevents that only for Slack’s own SDKs for Python and Node. In any other program, set the API’s address before you start it.
 apps-done = Done
 apps-save = Save
 apps-saved = Saved.

@@ -9,6 +9,7 @@ apps-admin-name = Nombre
 apps-commands = Comandos, como /deploy
 apps-url = URL de solicitud, si no usa Socket Mode
 apps-secrets = Pasa estas variables a la app. No se volverán a mostrar.
+apps-secrets-warning = Un programa que ignora SLACK_API_URL envía estos tokens a Slack. El archivo de «chatty app preload» solo lo evita con los SDK de Slack para Python y Node. En cualquier otro programa, configura la dirección de la API antes de iniciarlo.
 apps-done = Listo
 apps-save = Guardar
 apps-saved = Guardado.

@@ -9,6 +9,7 @@ apps-admin-name = Nom
 apps-commands = Commandes, comme /deploy
 apps-url = URL de requête, si elle n’utilise pas le Socket Mode
 apps-secrets = Donnez ces variables à l’application. Elles ne seront plus affichées.
+apps-secrets-warning = Un programme qui ignore SLACK_API_URL envoie ces jetons à Slack. Le fichier de « chatty app preload » ne l’empêche que pour les SDK de Slack pour Python et Node. Dans tout autre programme, indiquez l’adresse de l’API avant de le lancer.
 apps-done = Terminé
 apps-save = Enregistrer
 apps-saved = Enregistré.

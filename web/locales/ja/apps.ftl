@@ -9,6 +9,7 @@ apps-admin-name = 名前
 apps-commands = コマンド（例：/deploy）
 apps-url = リクエストURL（Socket Modeを使わない場合）
 apps-secrets = これらの変数をアプリに設定してください。再表示はされません。
+apps-secrets-warning = SLACK_API_URLを無視するプログラムは、これらのトークンをSlackに送信します。「chatty app preload」のファイルで防げるのは、Slack公式のPython用とNode用のSDKだけです。それ以外のプログラムでは、起動する前にAPIのアドレスを設定してください。
 apps-done = 完了
 apps-save = 保存
 apps-saved = 保存しました。

@@ -38,6 +38,7 @@ export function AppsPage({ snapshot }: PageProps): JSX.Element {
             onFocus={(event) => event.currentTarget.select()}
           />
         </label>
+        <p>{t("apps-secrets-warning")}</p>
         <button class="primary" onClick={() => act("close")}>
           {t("apps-done")}
         </button>

@@ -128,11 +128,7 @@ pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), T
         AppCommand::Create { name, command: commands, url, manifest } => {
             let setup = build_setup(commands, url, manifest.as_ref())?;
             let credentials = chat.create_app(name, setup).await?;
-            print_credentials(context, &credentials)?;
-            printer::note(
-                "A program that ignores SLACK_API_URL sends these tokens to Slack. `chatty app preload --help` says how to prevent that.",
-            );
-            Ok(())
+            print_credentials(context, &credentials)
         }
         // `main` handles this subcommand earlier, without connecting.
         AppCommand::Preload { language } => print_preload(context.out, *language),
@@ -212,6 +208,11 @@ fn print_credentials(
     });
     context.out.print(&object, |_| credentials.environment())?;
     printer::note("Keep these secret. They are not shown again.");
+    printer::note(
+        "A program that ignores SLACK_API_URL sends these tokens to Slack. `chatty app preload` \
+         prevents that only for Slack's own SDKs for Python and Node. In any other program, set \
+         the API's address before you start it.",
+    );
     Ok(())
 }
 
