@@ -1,5 +1,6 @@
 //! `chatty export` and `chatty-server export`, and importing what they write.
 
+mod deleted_member;
 mod round_trip;
 
 use std::fs;

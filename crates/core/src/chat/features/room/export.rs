@@ -15,7 +15,8 @@ use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::lists::ListEntry;
-use crate::chat::state::ReplicatedState;
+use crate::chat::registers;
+use crate::chat::state::{ReplicatedState, imported_direct};
 use crate::types::id::{AccountId, ClusterId, RoomId};
 use crate::wire::session::Item;
 
@@ -52,7 +53,32 @@ fn named_members(state: &ReplicatedState, room: RoomId) -> Vec<(AccountId, Strin
         let profile = state.identity(identity)?;
         state.identity_holder(identity).is_none().then_some((identity, profile.name))
     });
-    named_accounts.chain(unassigned_identities).collect()
+    let deleted =
+        deleted_members(state, room).into_iter().map(|user| (user, state.display_name(user)));
+
+    let mut members: Vec<_> = named_accounts.chain(unassigned_identities).collect();
+    for (user, name) in deleted {
+        if members.iter().all(|(member, _)| *member != user) {
+            members.push((user, name));
+        }
+    }
+    members
+}
+
+/// The deleted users of a group conversation or an imported one. Its members are what identifies
+/// such a conversation: without its third member, it would be imported as the direct messages of
+/// the other two.
+fn deleted_members(state: &ReplicatedState, room: RoomId) -> Vec<AccountId> {
+    let mut users: Vec<AccountId> = Vec::new();
+    if room.is_conversation() {
+        users.extend(state.get(registers::conversation_members(room)).into_iter().flatten());
+    } else if imported_direct::is_direct(state, room) {
+        let identities = state.imported_members(room).into_iter();
+        users
+            .extend(identities.map(|identity| state.identity_holder(identity).unwrap_or(identity)));
+    }
+    users.retain(|user| state.is_account_deleted(*user));
+    users
 }
 
 // The size of a member with their name, by which a long member list is split into several updates.

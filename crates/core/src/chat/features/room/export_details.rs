@@ -47,11 +47,15 @@ pub(crate) fn export_details(
     let nobody = AccountId::default();
     let is_unnamed_group =
         group_members(state, room, nobody).is_some_and(|group| !group.others.is_empty());
+    // A group with a generated name doesn't list its former members. With only two left, it is
+    // exported as a private room, so that it isn't imported as their direct messages.
+    let is_group_conversation =
+        is_unnamed_group && (room.is_conversation() || state.member_count(room) > 2);
     let is_imported_direct = is_direct(state, room);
     let restricts_posting = RoomRules::of(state, room).writers != Writers::All;
     ExportDetailsFields {
         room,
-        is_direct: is_unnamed_group || is_imported_direct,
+        is_direct: is_group_conversation || is_imported_direct,
         is_archived: is_archived(state, room),
         section: state.get(crate::chat::registers::section(room)).unwrap_or_default().to_owned(),
         is_default: default_rooms(state).is_some_and(|defaults| defaults.rooms.contains(&room)),
