@@ -23,6 +23,10 @@ fn external_member_sees_one_public_room_in_every_interface() {
     assert!(ann.refused(&["invite", "parents", "--external"]).contains("Anyone can join"));
     set_guests(&cluster, "no").unwrap();
     let invitation = ann.ok(&["invite", "parents", "--external"]).remove(0);
+    ann.ok(&["invite", "parents"]);
+    let listed = ann.ok(&["invitations"]);
+    let marked = listed.iter().filter(|row| row["external"] == true).map(|row| &row["id"]);
+    assert_eq!(marked.collect::<Vec<_>>(), [&invitation["id"]], "{listed:?}");
     xan.ok(&["accept", invitation["links"][0].as_str().unwrap()]);
     assert!(set_guests(&cluster, "yes").unwrap_err().contains("has external members"));
 

@@ -8,7 +8,7 @@ use chatty_protocol::client::Failure;
 use chatty_protocol::features::admin::chat_name::{ChatInfo, GetChatInfo, SetChatName};
 use chatty_protocol::features::admin::external::InviteExternal;
 use chatty_protocol::features::invite::{
-    CreatedInvitation, InvitationInfo, Invite, ListInvitations, RevokeInvitations,
+    CreatedInvitation, InvitationInfo, InvitationList, Invite, ListInvitations, RevokeInvitations,
 };
 
 use super::Chat;
@@ -55,11 +55,26 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn invitations(&self) -> Result<Vec<InvitationInfo>, Failure> {
+        Ok(self.invitation_list().await?.invitations)
+    }
+
+    /// Like [`Self::invitations`], but also says which invitations are for external members.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    #[doc(hidden)]
+    pub async fn invitation_list(&self) -> Result<InvitationList, Failure> {
         let chunks = self.query_all(ListInvitations {}).await?;
         // The list arrives in chunks. After a failover, the next server starts again with a first
         // chunk, so ignore everything before the latest such chunk.
         let start = chunks.iter().rposition(|chunk| chunk.is_first).unwrap_or(0);
-        Ok(chunks.into_iter().skip(start).flat_map(|chunk| chunk.invitations).collect())
+
+        let mut list = InvitationList::new(Vec::new(), true);
+        for chunk in chunks.into_iter().skip(start) {
+            list.invitations.extend(chunk.invitations);
+            list.external.extend(chunk.external);
+        }
+        Ok(list)
     }
 
     /// Permanently revokes one invitation, or all that [`Self::invitations`] lists. Users who have

@@ -7,7 +7,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use chatty_derive::{Fields, New, request, update};
+use chatty_derive::{Fields, request, update};
 use serde::{Deserialize, Serialize};
 
 use crate::text;
@@ -20,7 +20,9 @@ const ID_DIGITS: usize = 12;
 
 /// Identifies an invitation without revealing its link. The ID is the first 48 bits of the keyed
 /// hash under which the invitation is stored, and is written as 12 hexadecimal digits.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
 #[serde(into = "String", try_from = "String")]
 pub struct InvitationId(u128);
 
@@ -76,13 +78,28 @@ pub struct ListInvitations {}
 
 /// One chunk of the response to [`ListInvitations`], newest first.
 #[update(14)]
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct InvitationList {
     /// The invitations in this chunk.
     pub invitations: Vec<InvitationInfo>,
     /// Whether this chunk starts a new list. Otherwise it continues the previous chunk.
     pub is_first: bool,
+    /// The invitations in this chunk whose newcomers become external members. Servers up to 0.5.0
+    /// don't send them.
+    #[serde(
+        default,
+        deserialize_with = "crate::types::trailing",
+        skip_serializing_if = "Vec::is_empty"
+    )]
+    pub external: Vec<InvitationId>,
+}
+
+impl InvitationList {
+    /// Creates a chunk in which no invitation is for external members.
+    pub const fn new(invitations: Vec<InvitationInfo>, is_first: bool) -> Self {
+        Self { invitations, is_first, external: Vec::new() }
+    }
 }
 
 /// An active invitation's entry in the list.

@@ -116,6 +116,9 @@ struct ListedObject<'a> {
     used: u32,
     expires: String,
     admits_newcomers: bool,
+    /// Whether its newcomers become external members.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    external: bool,
 }
 
 /// The options of `invitations`.
@@ -146,12 +149,12 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
 /// Prints the active invitations that the user can revoke.
 async fn list(context: &CommandContext) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
-    let invitations = chat.invitations().await?;
-    if invitations.is_empty() {
+    let list = chat.invitation_list().await?;
+    if list.invitations.is_empty() {
         printer::note("You have no active invitations.");
     }
 
-    for info in &invitations {
+    for info in &list.invitations {
         let object = ListedObject {
             id: info.id,
             creator: &info.creator,
@@ -161,15 +164,18 @@ async fn list(context: &CommandContext) -> Result<(), Trouble> {
             used: info.used,
             expires: rfc3339(info.expires_ms),
             admits_newcomers: info.admits_newcomers,
+            external: list.external.contains(&info.id),
         };
-        context.out.print(&object, |_| list_row(info))?;
+        context.out.print(&object, |_| list_row(info, object.external))?;
     }
     Ok(())
 }
 
 /// Formats an invitation as a row of the list: its ID, its description and its expiry.
-fn list_row(info: &InvitationInfo) -> String {
-    sanitize::one_line(&format!("{}  {info}, expires {}", info.id, format_time(info.expires_ms)))
+fn list_row(info: &InvitationInfo, is_external: bool) -> String {
+    let mark = if is_external { ", for external members" } else { "" };
+    let expiry = format_time(info.expires_ms);
+    sanitize::one_line(&format!("{}  {info}{mark}, expires {expiry}", info.id))
 }
 
 /// The result of `invitations --revoke` or `--revoke-all`, as `--json` prints it.

@@ -6,6 +6,7 @@
 
 use std::cell::Cell;
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use chatty_protocol::features::invite::list::InvitationInfoFields;
 pub use chatty_protocol::features::invite::list::{
@@ -115,12 +116,20 @@ impl FeatureHandler for ListInvitations {
         listed.sort_by_key(|stored| Reverse(stored.created));
         let describe = |stored| invitation_info(context, &validator, stored);
         let newest = listed.iter().take(LISTED_MAX).map(describe).collect();
+        let external: BTreeSet<InvitationId> = listed
+            .iter()
+            .filter(|stored| super::admits_external(context.state(), stored.id))
+            .map(|stored| InvitationId::of(stored.id))
+            .collect();
 
         // A long list is sent in several chunks, and the client must know which one starts it.
         let is_first_chunk = Cell::new(true);
         context.answer_list(newest, |chunk, _has_more| {
             let is_first = is_first_chunk.replace(false);
-            InvitationList::new(chunk, is_first).to_item()
+            let mut list = InvitationList::new(chunk, is_first);
+            let ids = list.invitations.iter().map(|info| info.id);
+            list.external = ids.filter(|id| external.contains(id)).collect();
+            list.to_item()
         });
         context.done();
         Ok(())
