@@ -1,6 +1,7 @@
 //! Activity and urgent messages on real servers, from the command line and the library.
 
 mod older_clients;
+mod reminders;
 
 use std::fs;
 

@@ -1,7 +1,8 @@
 //! The methods of [`Chat`] that schedule a message for later, and list and cancel such messages.
 //!
 //! The servers store a scheduled message and send it at its time, so the client need not be running
-//! then. The protocol calls scheduled messages *plans*.
+//! then. The protocol calls scheduled messages *plans*, and also the user's reminders, which
+//! are listed and ended here too.
 
 use std::time::Duration;
 
@@ -9,6 +10,7 @@ use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::plans::{
     AccessEnd, CONFIRMATION_PAUSES_MS, CancelScheduled, ListPlans, ScheduleMessage, Scheduled,
+    SetReminder,
 };
 use chatty_protocol::session::Code;
 use chatty_protocol::session::Target;
@@ -16,6 +18,7 @@ use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::message::Extras;
 
 use super::Chat;
+use crate::activity::DetailedMessage;
 
 impl Chat {
     /// Schedules a message for the time `at_ms`, in Unix milliseconds, and returns the message's
@@ -76,6 +79,37 @@ impl Chat {
     /// See [`Failure`].
     pub async fn scheduled(&self) -> Result<Vec<Scheduled>, Failure> {
         Ok(self.query(ListPlans::default()).await?.scheduled)
+    }
+
+    /// The messages whose reminders are due at `now_ms`, with the latest reminder first.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    #[doc(hidden)]
+    pub async fn due_reminders(&self, now_ms: u64) -> Result<Vec<DetailedMessage>, Failure> {
+        let reminders = match self.query(ListPlans::default()).await {
+            // Servers before 0.4.0 have no reminders, and neither do visitors.
+            Err(Failure::Refused(Code::Invalid | Code::Unknown | Code::Forbidden, _)) => Vec::new(),
+            response => response?.reminders,
+        };
+
+        let own_account = self.state.borrow().account.unwrap_or_default();
+        // Only a message that is delivered live can be late.
+        let is_late = false;
+        let due = reminders.iter().rev().filter(|reminder| reminder.at_ms <= now_ms);
+        let messages = due.filter_map(|reminder| {
+            DetailedMessage::of(&reminder.line, is_late, reminder.room_name.as_deref(), own_account)
+        });
+        Ok(messages.collect())
+    }
+
+    /// Marks the user's reminder about a message as done.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    #[doc(hidden)]
+    pub async fn end_reminder(&self, message: Identity) -> Result<(), Failure> {
+        self.request_feature(SetReminder::new(message, None)).await.map(drop)
     }
 
     /// Cancels a scheduled message. Returns `true` once the cancellation is confirmed, and `false`

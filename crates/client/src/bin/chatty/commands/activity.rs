@@ -2,9 +2,9 @@
 //!
 //! Each listed item is a message together with the reason why it concerns the user. Items are
 //! printed newest first. If there may be more than `--limit`, a note on standard error says how to
-//! continue the list.
+//! continue the list. As in the web app, the reminders that are due come before the first page.
 
-use chatty_client::{ActivityEntry, ActivityFilter, ActivityKind};
+use chatty_client::{ActivityEntry, ActivityFilter, ActivityKind, DetailedMessage};
 use chatty_protocol::id::AccountId;
 use chatty_protocol::time::Key;
 use serde::Serialize;
@@ -62,6 +62,21 @@ impl<'a> ItemObject<'a> {
     }
 }
 
+/// Prints a reminder that is due. It counts as unread until it is marked as done.
+fn print_reminder(
+    context: &CommandContext,
+    message: &DetailedMessage,
+    external_authors: &[AccountId],
+) -> Result<(), Trouble> {
+    let kind = "reminder";
+    let object =
+        ItemObject { kind, unread: true, new_replies: None, message: MessageObject::of(message) };
+    context.out.print(&object, |paint| {
+        let summary = printer::summary_line(paint, message, external_authors);
+        format!("* {} {summary}", paint.dim(kind))
+    })
+}
+
 /// The name of a kind of item, in both text and JSON output.
 const fn kind_name(kind: ActivityKind) -> &'static str {
     match kind {
@@ -99,20 +114,31 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
 
     let chat = context.connect(Answers::ThatServer).await?;
     let list = chat.list_activity(filter, options.before, options.limit as usize).await?;
-    let messages = list.entries.iter().map(|entry| &entry.message);
+    let reminders = if options.saved || options.before.is_some() {
+        Vec::new()
+    } else {
+        chat.due_reminders(chat.clock_ms().await?).await?
+    };
+    let messages = list.entries.iter().map(|entry| &entry.message).chain(&reminders);
     let external_authors = context.out.external_authors(chat, messages).await;
 
+    for message in &reminders {
+        print_reminder(context, message, &external_authors)?;
+    }
     for entry in &list.entries {
         let object = ItemObject::of(entry);
         context.out.print(&object, |paint| format_item(paint, entry, &external_authors))?;
     }
     if options.mark_read {
         chat.mark_activity_read(&list.entries).await?;
+        for message in &reminders {
+            chat.end_reminder(message.id()).await?;
+        }
     }
 
     match list.next {
         Some(next) => printer::note(&format!("there may be more; continue with --before {next}")),
-        None if list.entries.is_empty() => printer::note(note_if_empty),
+        None if list.entries.is_empty() && reminders.is_empty() => printer::note(note_if_empty),
         None => {}
     }
 
