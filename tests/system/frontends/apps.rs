@@ -1,6 +1,7 @@
 //! Apps, with Slack's own libraries. The programs are in `tests/apps`.
 
 mod forms;
+mod honest_ok;
 mod web_api;
 
 use std::net::{Shutdown, TcpListener, TcpStream};

@@ -16,6 +16,7 @@ mod route_table;
 mod api;
 mod client_certificate;
 mod deadline;
+mod edit_locks;
 mod email;
 mod files;
 mod file_limit;
@@ -146,6 +147,8 @@ struct Inner {
     http_connections: Arc<Semaphore>,
     /// Enforces [`ADDRESS_CONNECTIONS_MAX`].
     http_addresses: AddressLimiter,
+    /// Serialises the edits of each message of an app.
+    edit_locks: edit_locks::EditLocks,
     /// Limits the requests that hold parts of a file in memory.
     file_requests: RequestLimiter,
     /// The Tokio runtime on which sessions are spawned. It may not be the current one, because a
@@ -272,6 +275,7 @@ impl WebGateway {
             has_logged_proxy: AtomicBool::new(false),
             http_connections: Arc::new(Semaphore::new(HTTP_CONNECTIONS_MAX)),
             http_addresses: AddressLimiter::new(ADDRESS_CONNECTIONS_MAX),
+            edit_locks: edit_locks::EditLocks::default(),
             file_requests: RequestLimiter::new(),
             runtime: Handle::current(),
         }))

@@ -5,7 +5,7 @@
 //! wants the message to show.
 //!
 //! Other methods share two parts of this file: [`destination`] and [`post`] send a message, and
-//! [`Subject`] is an existing message that a call acts on.
+//! [`Subject`] is an existing message that a call acts on. Every edit goes through an [`Editor`].
 
 use std::sync::Arc;
 
@@ -17,13 +17,16 @@ use chatty_core::replica::Replica;
 use chatty_core::session::Line;
 use chatty_core::types::message::{Extras, Reply};
 use chatty_core::types::message_link;
+use hyper::StatusCode;
 use serde_json::{Value, json};
 
 use super::super::call::{Call, Conversation, inspect};
 use super::super::messages::Destination;
+use super::super::parameters::{Account, MessageId};
 use super::content::Content;
 use super::ids::{self, channel_id, find_channel, find_message, ts};
-use super::{Arguments, Client, Outcome, SlackError, objects};
+use super::{ApiError, Arguments, Client, Outcome, SlackError, objects};
+use crate::gateway::web::edit_locks::EditLock;
 
 /// The least distance between the IDs of two edits of a message. A `ts` leaves out an ID's lowest
 /// bits, so a much smaller step could give both edits the same `ts`.
@@ -148,10 +151,51 @@ impl Subject {
         Ok(subject)
     }
 
+    /// A response with the fields that identify the message.
+    pub(super) fn response(&self) -> Value {
+        json!({ "channel": channel_id(&self.conversation), "ts": ts(self.message.mid) })
+    }
+}
+
+/// A message that no other call on this server can edit while this value exists.
+pub(super) struct Editor {
+    /// The message as the previous edit has left it.
+    pub(super) subject: Subject,
+    _lock: EditLock,
+}
+
+impl Editor {
+    /// Waits for the earlier calls that edit the message, and then reads it.
+    pub(super) async fn lock(
+        call: &mut Call,
+        conversation: Conversation,
+        message: Identity,
+    ) -> Result<Self, SlackError> {
+        let Some(lock) = call.gateway.0.edit_locks.lock(message).await else {
+            let reason = "too many edits are waiting; send them one after another";
+            return Err(ApiError::new(StatusCode::TOO_MANY_REQUESTS, "ratelimited", reason).into());
+        };
+
+        let author = Some(Account(message.account));
+        let (_, entry) = call.find_message(&conversation, MessageId(message.mid), author).await?;
+        Ok(Self { subject: Subject { conversation, message, entry }, _lock: lock })
+    }
+
+    /// Like [`Subject::own`], and then locks the message.
+    pub(super) async fn own(
+        call: &mut Call,
+        arguments: &Arguments,
+        error_code: &'static str,
+    ) -> Result<Self, SlackError> {
+        let Subject { conversation, message, .. } =
+            Subject::own(call, arguments, error_code).await?;
+        Self::lock(call, conversation, message).await
+    }
+
     /// Edits the message, and returns the ID of the edit.
     pub(super) async fn edit(&self, call: &mut Call, edit: EditAsApp) -> Result<Mid, SlackError> {
         let last_edit =
-            self.entry.event.details().annotations.and_then(|annotations| annotations.edit);
+            self.subject.entry.event.details().annotations.and_then(|annotations| annotations.edit);
         let mut mid = call.new_mid()?;
 
         // Of two edits, the one with the greater ID wins. A fresh ID may be too low, because the
@@ -167,18 +211,14 @@ impl Subject {
         call.level_after(items).await;
         Ok(mid)
     }
-
-    /// A response with the fields that identify the message.
-    pub(super) fn response(&self) -> Value {
-        json!({ "channel": channel_id(&self.conversation), "ts": ts(self.message.mid) })
-    }
 }
 
 /// `chat.update`: replaces the content of one of the app's messages.
 pub(super) async fn update(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let subject = Subject::own(call, arguments, "cant_update_message").await?;
+    let editor = Editor::own(call, arguments, "cant_update_message").await?;
+    let subject = &editor.subject;
     let content = Content::of(call, &arguments.0).await?;
-    let edit_id = subject.edit(call, content.edit_of(subject.message)).await?;
+    let edit_id = editor.edit(call, content.edit_of(subject.message)).await?;
 
     let mut message = objects::written(call, subject.message.mid, &content, arguments);
     message["edited"] = json!({ "user": ids::user_id(call.account()), "ts": ts(edit_id) });

@@ -23,6 +23,7 @@ use serde_json::{Value, json};
 
 use super::super::call::Call;
 use super::super::input::RequestBody;
+use super::chat::Editor;
 use super::content::Content;
 use super::views::{Step, View};
 use super::{Arguments, Client, Outcome, SlackError, chat, ids, interactions, note_refusal};
@@ -200,7 +201,10 @@ async fn respond(
             call.change(DeleteMessage::new(message.in_room(room))).await?;
         }
         Some(Original::Message(message)) => {
-            call.change(content.edit_of(message.in_room(room))).await?;
+            let channel = ids::channel_with(call.account(), user, room);
+            let conversation = ids::find_channel(call, &channel).await?;
+            let editor = Editor::lock(call, conversation, message.in_room(room)).await?;
+            editor.edit(call, content.edit_of(editor.subject.message)).await?;
         }
         Some(Original::Private(id)) => content.reply_privately(call, user, room, id).await?,
         None => return send_new(call, user, room, &content, arguments).await,

@@ -11,7 +11,7 @@ use chatty_core::chat::features::apps::{LABEL_BYTES_MAX, SetAppStatus};
 use serde_json::{Value, json};
 
 use super::super::call::Call;
-use super::chat::{self, Subject};
+use super::chat::{self, Editor};
 use super::content::Content;
 use super::ids::find_channel;
 use super::{Arguments, Outcome, SlackError, objects};
@@ -63,7 +63,8 @@ pub(super) async fn start(call: &mut Call, arguments: &Arguments) -> Outcome {
 /// stream. The last piece completes the stream, and can have blocks.
 pub(super) async fn append(call: &mut Call, arguments: &Arguments, is_last: bool) -> Outcome {
     // The subject is the stream's message. The error code applies if someone else wrote it.
-    let subject = Subject::own(call, arguments, "message_not_owned_by_app").await?;
+    let editor = Editor::own(call, arguments, "message_not_owned_by_app").await?;
+    let subject = &editor.subject;
     let details = subject.entry.event.details();
     let is_complete = details.extensions.layout().is_some() || !details.buttons.is_empty();
     if is_complete {
@@ -81,7 +82,7 @@ pub(super) async fn append(call: &mut Call, arguments: &Arguments, is_last: bool
         // An empty layout marks the message as complete.
         edit.extensions.set_layout(&Default::default());
     }
-    subject.edit(call, edit).await?;
+    editor.edit(call, edit).await?;
 
     if is_last {
         // A new message would end the app's status, but an edit doesn't. So clear the status.

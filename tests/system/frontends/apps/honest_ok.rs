@@ -1,0 +1,48 @@
+//! A Slack method or an acknowledgement succeeds only if it has done what the app asked for.
+
+use super::*;
+
+#[test]
+fn ok_means_that_it_happened() {
+    let team = Team::new();
+    concurrent_pieces_all_reach_the_stream(&team);
+}
+
+fn try_call(team: &Team, method: &str, body: &Value) -> Value {
+    team.call(method, team.app["bot_token"].as_str().unwrap(), &body.to_string())
+}
+
+fn call(team: &Team, method: &str, body: &Value) -> Value {
+    let response = try_call(team, method, body);
+    assert_eq!(response["ok"], true, "{method}: {response}");
+    response
+}
+
+fn newest(team: &Team) -> Value {
+    let page = call(team, "conversations.history", &json!({ "channel": "ops", "limit": 1 }));
+    page["messages"][0].clone()
+}
+
+fn concurrent_pieces_all_reach_the_stream(team: &Team) {
+    let start = json!({ "channel": "ops", "markdown_text": "start" });
+    let ts = call(team, "chat.startStream", &start)["ts"].clone();
+    let url = format!("{}chat.appendStream", team.api_url);
+    let header = format!("Authorization: Bearer {}", team.app["bot_token"].as_str().unwrap());
+
+    let pieces = ["a", "b", "c", "d", "e"];
+    std::thread::scope(|scope| {
+        for piece in pieces {
+            let body = json!({ "channel": "ops", "ts": ts, "markdown_text": format!(" {piece}") });
+            let (url, header) = (url.as_str(), header.as_str());
+            scope.spawn(move || {
+                let response = http_request("POST", url, &[header], body.to_string().as_bytes());
+                assert_eq!(response.json()["ok"], true, "{}", response.text());
+            });
+        }
+    });
+
+    let message = newest(team);
+    let mut words: Vec<_> = text(&message).split(' ').collect();
+    words.sort_unstable();
+    assert_eq!(words, ["a", "b", "c", "d", "e", "start"]);
+}
