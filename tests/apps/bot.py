@@ -97,6 +97,9 @@ def deploy(ack, command, say, client):
         ack()
         client.views_open(trigger_id=command["trigger_id"], view=form(command["channel_id"]))
         return
+    if command["text"] == "long":
+        ack("x" * 17_000)
+        return
     ack("Asking the room")
     button = {"type": "button", "text": {"type": "plain_text", "text": "Approve"}, "action_id": "go", "value": command["text"]}
     question = {"type": "mrkdwn", "text": f"Deploy {command['text']}?"}

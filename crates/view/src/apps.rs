@@ -23,7 +23,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::app_views::{AppSurfaces, AppView, FormAnswered};
+use chatty_protocol::features::app_views::{AppSurfaces, AppView, FormAnswered, FormOutcome};
 use chatty_protocol::features::apps::{
     APPS_SINCE, AppCredentials, AppInfo, AppSetup, ChangeApp, CreateApp, InteractionHandled,
     ListApps, PrivateReply, RemoveApp, ReplaceAppTokens, UseCommand, posting_only,
@@ -318,6 +318,10 @@ impl Apps {
         } else if let Some(view) = AppView::read(update) {
             self.on_view(view, conversations, session);
         } else if let Some(FormAnswered { app, id, outcome, .. }) = FormAnswered::read(update) {
+            if matches!(outcome, FormOutcome::Unreadable) {
+                self.on_unreadable_answer(app, id, conversations, session);
+            }
+
             // The answer to a submitted modal is also the acknowledgement of that submission.
             self.on_acknowledged(id);
             self.views.on_answer(app, id, outcome);

@@ -481,6 +481,7 @@ view-status-cleared = Der Status ist gelöscht.
 view-status-set = Der Status ist gesetzt. /status clear löscht ihn.
 view-search-unknown-filter = Den Filter { $filter }: gibt es nicht. Möglich sind in:, from:, before:, after: und Text in Anführungszeichen.
 view-control-needs-web = (ein Feld, das die Web-App braucht)
+view-app-unreadable = { $name } hat geantwortet, aber die Antwort kann nicht angezeigt werden.
 view-form-unreadable = { $name } hat das Formular erhalten, aber die Antwort kann nicht angezeigt werden.
 view-home-missing = { $name } hat keine Seite gesendet. Versuche es später noch einmal.
 view-form-needs-web = { $name } hat ein Formular geöffnet, das die Web-App braucht.

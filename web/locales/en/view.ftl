@@ -499,6 +499,7 @@ view-status-cleared = Your status is cleared.
 view-status-set = Your status is set. /status clear removes it.
 view-search-unknown-filter = There is no filter { $filter }:. Use in:, from:, before: or after:, or put the text in quotation marks.
 view-control-needs-web = (a field that needs the web app)
+view-app-unreadable = { $name } has answered, but its answer can't be shown.
 view-form-unreadable = { $name } has received the form, but its answer can't be shown.
 view-home-missing = { $name } has not sent its page. Try again later.
 view-form-needs-web = { $name } has opened a form, which needs the web app.

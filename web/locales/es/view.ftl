@@ -490,6 +490,7 @@ view-status-cleared = Se borró tu estado.
 view-status-set = Se guardó tu estado. /status clear lo borra.
 view-search-unknown-filter = No existe el filtro { $filter }:. Usa in:, from:, before: o after:, o pon el texto entre comillas.
 view-control-needs-web = (un campo que necesita la aplicación web)
+view-app-unreadable = { $name } ha respondido, pero su respuesta no se puede mostrar.
 view-form-unreadable = { $name } ha recibido el formulario, pero su respuesta no se puede mostrar.
 view-home-missing = { $name } no ha enviado su página. Inténtalo más tarde.
 view-form-needs-web = { $name } ha abierto un formulario, que necesita la aplicación web.

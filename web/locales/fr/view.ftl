@@ -497,6 +497,7 @@ view-status-cleared = Votre statut est effacé.
 view-status-set = Votre statut est défini. /status clear l’efface.
 view-search-unknown-filter = Le filtre { $filter }: n’existe pas. Utilisez in:, from:, before: ou after:, ou mettez le texte entre guillemets.
 view-control-needs-web = (un champ qui demande l’application web)
+view-app-unreadable = { $name } a répondu, mais sa réponse ne peut pas être affichée.
 view-form-unreadable = { $name } a reçu le formulaire, mais sa réponse ne peut pas être affichée.
 view-home-missing = { $name } n’a pas envoyé sa page. Réessayez plus tard.
 view-form-needs-web = { $name } a ouvert un formulaire, qui demande l’application web.

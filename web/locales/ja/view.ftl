@@ -466,6 +466,7 @@ view-status-cleared = ステータスを消去しました。
 view-status-set = ステータスを設定しました。/status clear で消去できます。
 view-search-unknown-filter = { $filter }: というフィルターはありません。in:、from:、before:、after: を使うか、引用符で囲んでください。
 view-control-needs-web = (ウェブアプリが必要な入力欄)
+view-app-unreadable = { $name } から応答がありましたが、表示できません。
 view-form-unreadable = { $name } はフォームを受け取りましたが、その応答は表示できません。
 view-home-missing = { $name } からページが届いていません。後でもう一度お試しください。
 view-form-needs-web = { $name } がフォームを開きました。入力にはウェブアプリが必要です。

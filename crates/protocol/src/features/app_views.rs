@@ -277,7 +277,8 @@ pub enum FormOutcome {
     CloseAll,
     /// The modal stays open. Each pair is a block's ID and the error to show at that block.
     Stay(Vec<(String, String)>),
-    /// The modal stays open, because the app's answer can't be shown.
+    /// The modal stays open, because the app's answer can't be shown. This is also the outcome of a
+    /// command, a click or a shortcut whose answer can't be shown.
     Unreadable,
 }
 

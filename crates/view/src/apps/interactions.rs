@@ -234,6 +234,29 @@ impl Apps {
         has_timeouts
     }
 
+    /// Tells the user that the server could not show the app's answer to their interaction.
+    pub(super) fn on_unreadable_answer(
+        &mut self,
+        app: AccountId,
+        trigger_id: u64,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let Some(sent) = self.sent.get(&trigger_id) else { return };
+        if sent.app != app || !sent.is_awaited {
+            return;
+        }
+
+        let started_in = sent.started_in;
+        let name = sent.app_name.clone();
+        let text = tr!(
+            "view-app-unreadable",
+            "{name} has answered, but its answer can't be shown.",
+            name
+        );
+        self.show_failure(started_in, text, conversations, session);
+    }
+
     /// Handles a view that an app has sent: the blocks of a private reply, a new modal, or a new
     /// version of an open modal or App Home.
     pub(super) fn on_view(

@@ -46,3 +46,22 @@ fn concurrent_pieces_all_reach_the_stream(team: &Team) {
     words.sort_unstable();
     assert_eq!(words, ["a", "b", "c", "d", "e", "start"]);
 }
+
+#[test]
+fn user_and_administrators_learn_of_an_answer_that_cannot_be_shown() {
+    let team = Team::new();
+    let _bot = team.start("python3", "bot.py");
+    let terminal = Terminal::start(&team.ann);
+    terminal.wait_for_text("ops");
+    terminal.send("/join ops");
+    terminal.type_text("/deploy long");
+    terminal.wait_for_text("sends to the app deploy");
+    terminal.press("Enter");
+
+    terminal.wait_for_text("deploy has answered, but");
+    eventually("the app's last error", LONG, || {
+        let app = team.ann.ok(&["app", "list"]).remove(0);
+        let is_noted = app["refused"]["error"] == "acknowledgement: msg_too_long";
+        is_noted.then_some(()).ok_or(app.to_string())
+    });
+}

@@ -70,8 +70,8 @@ impl ResponseTarget {
     }
 }
 
-/// Tells the user that the app has received their interaction, and shows any response that came
-/// with the acknowledgement.
+/// Shows any response that came with an acknowledgement, and then tells the user that the app has
+/// handled their interaction. If the response can't be shown, they are told that instead.
 pub(super) async fn acknowledge(
     client: &Client,
     interaction: &Interaction,
@@ -86,19 +86,30 @@ pub(super) async fn acknowledge(
         return acknowledge_submission(&mut call, interaction, response).await;
     }
 
-    call.feature(AcknowledgeInteraction::new(interaction.user, interaction.id)).await?;
+    let Interaction { user, id, .. } = *interaction;
     if has_message(&response) {
         let outcome =
             respond(&mut call, ResponseTarget::of(interaction), &Arguments(response)).await;
-        note_refusal(&mut call, "acknowledgement", outcome).await?;
+        if let Err(error) = note_refusal(&mut call, "acknowledgement", outcome).await {
+            call.feature(AnswerForm::new(user, id, FormOutcome::Unreadable)).await?;
+            return Err(error);
+        }
     }
+
+    call.feature(AcknowledgeInteraction::new(user, id)).await?;
     Ok(())
 }
 
-/// Whether an acknowledgement contains something to show.
+/// Whether a response contains something to show. Libraries send blank texts and empty lists for
+/// what the app has left out.
 fn has_message(response: &Value) -> bool {
     let keys = ["text", "markdown_text", "blocks", "attachments"];
-    keys.iter().any(|key| !response[key].is_null() && response[key] != "")
+    keys.iter().any(|key| match &response[key] {
+        Value::Null => false,
+        Value::String(text) => !text.trim().is_empty(),
+        Value::Array(items) => !items.is_empty(),
+        _ => true,
+    })
 }
 
 /// Tells the user's client what happens to their form. The client gets an answer even if the app's
@@ -249,4 +260,17 @@ async fn post_publicly(
     let channel = ids::channel_with(call.account(), user, room);
     let conversation = ids::find_channel(call, &channel).await?;
     chat::post(call, conversation, content, arguments).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn blank_texts_and_empty_lists_are_no_message() {
+        assert!(!has_message(&Value::Null));
+        assert!(!has_message(&json!({ "text": "\n", "blocks": [], "attachments": null })));
+        assert!(has_message(&json!({ "text": "", "blocks": [7] })));
+        assert!(has_message(&json!({ "markdown_text": "done" })));
+    }
 }
