@@ -88,7 +88,7 @@ def tour(event, client, say):
 
 
 @app.command("/deploy")
-def deploy(ack, command, say, client):
+def deploy(ack, command, say, client, respond):
     if command["text"] == "rows":
         ack()
         say(text="Rows", blocks=ROWS)
@@ -99,6 +99,10 @@ def deploy(ack, command, say, client):
         return
     if command["text"] == "long":
         ack("x" * 17_000)
+        return
+    if command["text"] == "swap":
+        ack()
+        respond("swapped", delete_original=True, response_type="in_channel")
         return
     ack("Asking the room")
     button = {"type": "button", "text": {"type": "plain_text", "text": "Approve"}, "action_id": "go", "value": command["text"]}

@@ -48,7 +48,7 @@ fn concurrent_pieces_all_reach_the_stream(team: &Team) {
 }
 
 #[test]
-fn user_and_administrators_learn_of_an_answer_that_cannot_be_shown() {
+fn answers_are_shown_or_reported() {
     let team = Team::new();
     let _bot = team.start("python3", "bot.py");
     let terminal = Terminal::start(&team.ann);
@@ -64,4 +64,8 @@ fn user_and_administrators_learn_of_an_answer_that_cannot_be_shown() {
         let is_noted = app["refused"]["error"] == "acknowledgement: msg_too_long";
         is_noted.then_some(()).ok_or(app.to_string())
     });
+
+    // This answer has a text beside `delete_original`.
+    terminal.send("/deploy swap");
+    team.wait_for("swapped", 1);
 }

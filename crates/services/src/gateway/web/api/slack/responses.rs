@@ -87,9 +87,9 @@ pub(super) async fn acknowledge(
     }
 
     let Interaction { user, id, .. } = *interaction;
-    if has_message(&response) {
-        let outcome =
-            respond(&mut call, ResponseTarget::of(interaction), &Arguments(response)).await;
+    let response = Arguments(response);
+    if has_message(&response.0) || response.flag("delete_original") {
+        let outcome = respond(&mut call, ResponseTarget::of(interaction), &response).await;
         if let Err(error) = note_refusal(&mut call, "acknowledgement", outcome).await {
             call.feature(AnswerForm::new(user, id, FormOutcome::Unreadable)).await?;
             return Err(error);
@@ -193,9 +193,16 @@ async fn respond(
     arguments: &Arguments,
 ) -> Outcome {
     let is_deletion = arguments.flag("delete_original");
+    // A message beside a deletion is a new one. It goes first, so that a failure deletes nothing.
+    let mut response = json!({});
+    if is_deletion && has_message(&arguments.0) {
+        let content = Content::of(call, &arguments.0).await?;
+        response = send_new(call, user, room, &content, arguments).await?;
+    }
+
     // There is nothing to delete, for example after a command.
     if is_deletion && original.is_none() {
-        return Ok(json!({}));
+        return Ok(response);
     }
 
     // As in Slack, the response to a click replaces its message unless it says otherwise.
@@ -220,7 +227,7 @@ async fn respond(
         Some(Original::Private(id)) => content.reply_privately(call, user, room, id).await?,
         None => return send_new(call, user, room, &content, arguments).await,
     }
-    Ok(content.warn(json!({})))
+    Ok(content.warn(response))
 }
 
 /// Sends a response as a new message. Only the user sees it, unless the app asks for `in_channel`.
