@@ -6,6 +6,7 @@ use super::*;
 fn ok_means_that_it_happened() {
     let team = Team::new();
     concurrent_pieces_all_reach_the_stream(&team);
+    view_is_updated_by_its_id_beside_an_external_id(&team);
 }
 
 fn try_call(team: &Team, method: &str, body: &Value) -> Value {
@@ -68,4 +69,19 @@ fn answers_are_shown_or_reported() {
     // This answer has a text beside `delete_original`.
     terminal.send("/deploy swap");
     team.wait_for("swapped", 1);
+}
+
+fn view_is_updated_by_its_id_beside_an_external_id(team: &Team) {
+    let members = call(team, "users.list", &json!({}))["members"].clone();
+    let ann = members.as_array().unwrap().iter().find(|user| user["name"] == "ann").unwrap();
+    let home = json!({ "user_id": ann["id"], "view": { "type": "home", "blocks": [] } });
+    let id = call(team, "views.publish", &home)["view"]["id"].clone();
+
+    let view = json!({ "type": "home", "blocks": [], "external_id": "mine" });
+    let mut update = json!({ "external_id": "mine", "view": view });
+    assert_eq!(try_call(team, "views.update", &update)["error"], "invalid_arguments");
+
+    update["view_id"] = id.clone();
+    let updated = call(team, "views.update", &update)["view"].clone();
+    assert_eq!([&updated["id"], &updated["external_id"]], [&id, &json!("mine")]);
 }

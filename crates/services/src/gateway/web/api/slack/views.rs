@@ -59,9 +59,6 @@ fn check_fields(source: &Value, is_modal: bool) -> Result<(), SlackError> {
     if is_modal && plain_label(&source["title"]).is_empty() {
         return Err(invalid("missing required field: title", ""));
     }
-    if source["external_id"].as_str().is_some_and(|id| !id.is_empty()) {
-        return Err(invalid("chatty has no external IDs; use the view's `id`", "/external_id"));
-    }
 
     for (pointer, chars_max) in TEXT_LIMITS {
         let text = source.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
@@ -243,6 +240,12 @@ pub(super) async fn object(
 pub(super) async fn open(call: &mut Call, arguments: &Arguments, is_pushed: bool) -> Outcome {
     let is_modal = true;
     let view = View::check(call, arguments.object("view")?, is_modal).await?;
+
+    // No server could find the modal by this ID later. Other calls may have one, because they
+    // address their view in another way.
+    if view.source["external_id"].as_str().is_some_and(|id| !id.is_empty()) {
+        return Err(invalid("chatty has no external IDs; use the view's `id`", "/external_id"));
+    }
 
     let invalid_trigger = || {
         let reason = "use the `trigger_id` of a command, a click or a shortcut";
