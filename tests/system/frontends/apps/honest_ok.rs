@@ -7,6 +7,7 @@ fn ok_means_that_it_happened() {
     let team = Team::new();
     concurrent_pieces_all_reach_the_stream(&team);
     view_is_updated_by_its_id_beside_an_external_id(&team);
+    status_needs_its_thread(&team);
 }
 
 fn try_call(team: &Team, method: &str, body: &Value) -> Value {
@@ -84,4 +85,17 @@ fn view_is_updated_by_its_id_beside_an_external_id(team: &Team) {
     update["view_id"] = id.clone();
     let updated = call(team, "views.update", &update)["view"].clone();
     assert_eq!([&updated["id"], &updated["external_id"]], [&id, &json!("mine")]);
+}
+
+fn status_needs_its_thread(team: &Team) {
+    let post = json!({ "channel": "ops", "text": "question" });
+    let ts = call(team, "chat.postMessage", &post)["ts"].clone();
+    let set = |thread_ts: &Value, status: &str| {
+        let body = json!({ "channel_id": "ops", "thread_ts": thread_ts, "status": status });
+        try_call(team, "assistant.threads.setStatus", &body)
+    };
+
+    assert_eq!(set(&ts, "is thinking")["ok"], true);
+    assert_eq!(set(&json!("1.234"), "is thinking")["error"], "invalid_thread_ts");
+    assert_eq!(set(&json!("1.234"), "")["ok"], true);
 }

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::super::call::Call;
 use super::chat::{self, Editor};
 use super::content::Content;
-use super::ids::find_channel;
+use super::ids::{find_channel, find_in_thread};
 use super::{Arguments, Outcome, SlackError, objects};
 
 /// What a stream's message shows until the app has sent some text.
@@ -110,10 +110,21 @@ fn whole_message(text: &str, arguments: &Arguments) -> Value {
 }
 
 /// Handles `assistant.threads.setStatus`: shows what the app is doing, like a typing indicator.
+/// It appears in the conversation and in its threads, which all have the same readers.
 pub(super) async fn set_status(call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel_id")?).await?;
     let mut status = chatty_archive::slack::plain_label(&arguments.0["status"]);
     status.truncate(status.floor_char_boundary(LABEL_BYTES_MAX));
+
+    // An app must be able to clear its status even if the thread is gone.
+    if !status.is_empty()
+        && let Some(thread_ts) = arguments.text("thread_ts")
+    {
+        find_in_thread(call, &conversation, &thread_ts)
+            .await
+            .map_err(|error| error.renamed("message_not_found", "invalid_thread_ts"))?;
+    }
+
     call.feature(SetAppStatus::new(conversation.id, status)).await?;
     Ok(json!({}))
 }
