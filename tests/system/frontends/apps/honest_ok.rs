@@ -8,6 +8,7 @@ fn ok_means_that_it_happened() {
     concurrent_pieces_all_reach_the_stream(&team);
     view_is_updated_by_its_id_beside_an_external_id(&team);
     status_needs_its_thread(&team);
+    scheduled_blocks_say_what_will_be_sent(&team);
 }
 
 fn try_call(team: &Team, method: &str, body: &Value) -> Value {
@@ -98,4 +99,19 @@ fn status_needs_its_thread(team: &Team) {
     assert_eq!(set(&ts, "is thinking")["ok"], true);
     assert_eq!(set(&json!("1.234"), "is thinking")["error"], "invalid_thread_ts");
     assert_eq!(set(&json!("1.234"), "")["ok"], true);
+}
+
+fn scheduled_blocks_say_what_will_be_sent(team: &Team) {
+    let post_at = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() + 86_400;
+    let blocks = json!([{ "type": "section", "text": { "type": "mrkdwn", "text": "Agenda" } }]);
+    for (key, expected) in [("text", "Agenda"), ("markdown_text", "Meeting")] {
+        let body = json!({ "channel": "ops", "post_at": post_at, "blocks": blocks, key: "Meeting" });
+        let scheduled = call(team, "chat.scheduleMessage", &body);
+        assert_eq!(scheduled["warning"], "blocks_shown_as_text", "{key}");
+
+        let list = call(team, "chat.scheduledMessages.list", &json!({}));
+        assert_eq!(scheduled["message"]["text"], list["scheduled_messages"][0]["text"]);
+        assert!(text(&scheduled["message"]).contains(expected), "{scheduled}");
+        call(team, "chat.deleteScheduledMessage", &scheduled);
+    }
 }

@@ -38,9 +38,11 @@ pub(super) async fn schedule(call: &mut Call, arguments: &Arguments) -> Outcome 
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let channel = ids::channel_id(&conversation);
     let mut content = Content::of(call, &arguments.0).await?;
-    if content.layout.is_some() {
+    let has_blocks = ["blocks", "attachments"].into_iter().any(|key| arguments.0[key][0].is_object());
+    if has_blocks {
         content.layout = None;
-        content.warning = Some("a scheduled message has only text".into());
+        let reason = "a scheduled message has only text, and no buttons or other controls";
+        content.warning = Some(reason.into());
     }
 
     let (to, extras) = chat::destination(call, conversation, arguments).await?;
@@ -57,7 +59,11 @@ pub(super) async fn schedule(call: &mut Call, arguments: &Arguments) -> Outcome 
     // Wait for replication. Slack's responses have no field for the result.
     call.level_after(items).await;
 
-    let written = objects::written(call, message.mid, &content, arguments);
+    let mut written = objects::written(call, message.mid, &content, arguments);
+    if has_blocks {
+        // What will be sent is the text of the blocks, and not the argument `text`.
+        written["text"] = objects::mrkdwn(&content.text, &Default::default()).into();
+    }
     let response = json!({
         "channel": channel,
         "scheduled_message_id": scheduled_message_id(message.mid),
