@@ -9,6 +9,7 @@ fn ok_means_that_it_happened() {
     view_is_updated_by_its_id_beside_an_external_id(&team);
     status_needs_its_thread(&team);
     scheduled_blocks_say_what_will_be_sent(&team);
+    scheduled_messages_are_listed_by_time(&team);
 }
 
 fn try_call(team: &Team, method: &str, body: &Value) -> Value {
@@ -113,5 +114,20 @@ fn scheduled_blocks_say_what_will_be_sent(team: &Team) {
         assert_eq!(scheduled["message"]["text"], list["scheduled_messages"][0]["text"]);
         assert!(text(&scheduled["message"]).contains(expected), "{scheduled}");
         call(team, "chat.deleteScheduledMessage", &scheduled);
+    }
+}
+
+fn scheduled_messages_are_listed_by_time(team: &Team) {
+    let post_at = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() + 86_400;
+    let body = json!({ "channel": "ops", "post_at": post_at, "text": "due" });
+    call(team, "chat.scheduleMessage", &body);
+
+    for (range, count) in [
+        (json!({ "oldest": post_at - 60, "latest": post_at + 60 }), 1),
+        (json!({ "oldest": post_at + 60 }), 0),
+        (json!({ "latest": post_at - 60 }), 0),
+    ] {
+        let list = call(team, "chat.scheduledMessages.list", &range);
+        assert_eq!(list["scheduled_messages"].as_array().unwrap().len(), count, "{range}");
     }
 }

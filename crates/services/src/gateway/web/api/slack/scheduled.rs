@@ -86,11 +86,22 @@ pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
         None => None,
     };
 
+    let oldest_ms = bound_ms(arguments, "oldest")?.unwrap_or(0);
+    let latest_ms = bound_ms(arguments, "latest")?.unwrap_or(u64::MAX);
+
     let mut messages = scheduled_messages(call).await?;
     messages.retain(|Scheduled { message, failure, .. }| {
-        failure.is_none() && wanted_room.is_none_or(|room| room == message.room)
+        let is_in_range = (oldest_ms..=latest_ms).contains(&message.mid.unix_ms());
+        failure.is_none() && is_in_range && wanted_room.is_none_or(|room| room == message.room)
     });
     Ok(page("scheduled_messages", messages.into_iter().map(describe).collect(), arguments))
+}
+
+/// The time in the argument `oldest` or `latest`, in Unix milliseconds, if the call has it.
+fn bound_ms(arguments: &Arguments, name: &str) -> Result<Option<u64>, SlackError> {
+    let Some(text) = arguments.text(name) else { return Ok(None) };
+    let malformed = || SlackError::invalid(format!("`{name}` is in Unix seconds"));
+    ids::unix_ms(&text).map(Some).ok_or_else(malformed)
 }
 
 /// A scheduled message as an item of Slack's list.
