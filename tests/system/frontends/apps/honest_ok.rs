@@ -10,6 +10,7 @@ fn ok_means_that_it_happened() {
     status_needs_its_thread(&team);
     scheduled_blocks_say_what_will_be_sent(&team);
     scheduled_messages_are_listed_by_time(&team);
+    update_refuses_what_an_edit_cannot_do(&team);
 }
 
 fn try_call(team: &Team, method: &str, body: &Value) -> Value {
@@ -130,4 +131,18 @@ fn scheduled_messages_are_listed_by_time(team: &Team) {
         let list = call(team, "chat.scheduledMessages.list", &range);
         assert_eq!(list["scheduled_messages"].as_array().unwrap().len(), count, "{range}");
     }
+}
+
+fn update_refuses_what_an_edit_cannot_do(team: &Team) {
+    let root = json!({ "channel": "ops", "text": "root" });
+    let root_ts = call(team, "chat.postMessage", &root)["ts"].clone();
+    for is_broadcast in [false, true] {
+        let reply = json!({ "channel": "ops", "text": "a", "thread_ts": root_ts, "reply_broadcast": is_broadcast });
+        let ts = call(team, "chat.postMessage", &reply)["ts"].clone();
+        let update = json!({ "channel": "ops", "ts": ts, "text": "b", "reply_broadcast": true });
+        assert_eq!(try_call(team, "chat.update", &update)["ok"], is_broadcast);
+    }
+
+    let update = json!({ "channel": "ops", "ts": root_ts, "text": "b", "file_ids": ["F1"] });
+    assert_eq!(try_call(team, "chat.update", &update)["error"], "invalid_arguments");
 }

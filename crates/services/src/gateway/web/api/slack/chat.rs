@@ -217,6 +217,13 @@ impl Editor {
 pub(super) async fn update(call: &mut Call, arguments: &Arguments) -> Outcome {
     let editor = Editor::own(call, arguments, "cant_update_message").await?;
     let subject = &editor.subject;
+    if arguments.flag("reply_broadcast") && subject.entry.event.details().attention.is_thread_only {
+        return Err(SlackError::invalid("set `reply_broadcast` when you post the reply"));
+    }
+    if !arguments.items("file_ids").is_empty() {
+        return Err(SlackError::invalid("post files with `files.completeUploadExternal`"));
+    }
+
     let content = Content::of(call, &arguments.0).await?;
     let edit_id = editor.edit(call, content.edit_of(subject.message)).await?;
 
