@@ -11,6 +11,7 @@ fn ok_means_that_it_happened() {
     scheduled_blocks_say_what_will_be_sent(&team);
     scheduled_messages_are_listed_by_time(&team);
     update_refuses_what_an_edit_cannot_do(&team);
+    upload_is_posted_whole_or_not_at_all(&team);
 }
 
 fn try_call(team: &Team, method: &str, body: &Value) -> Value {
@@ -145,4 +146,29 @@ fn update_refuses_what_an_edit_cannot_do(team: &Team) {
 
     let update = json!({ "channel": "ops", "ts": root_ts, "text": "b", "file_ids": ["F1"] });
     assert_eq!(try_call(team, "chat.update", &update)["error"], "invalid_arguments");
+}
+
+fn upload_is_posted_whole_or_not_at_all(team: &Team) {
+    let begin = json!({ "filename": "a.txt", "length": 2 });
+    let upload = call(team, "files.getUploadURLExternal", &begin);
+    let url = upload["upload_url"].as_str().unwrap();
+    assert_eq!(http_request("POST", url, &[], b"hi").status, 200);
+
+    let file = json!({ "id": upload["file_id"] });
+    let before = newest(team);
+    for (body, code) in [
+        (json!({ "channel_id": "ops", "files": [] }), "invalid_arguments"),
+        (json!({ "channel_id": "ops", "files": [file, file] }), "invalid_arguments"),
+        (json!({ "channel_id": "ops", "files": [file, { "id": "F1" }] }), "file_not_found"),
+        (json!({ "channel_id": "ops", "channels": "lobby", "files": [file] }), "invalid_arguments"),
+    ] {
+        assert_eq!(try_call(team, "files.completeUploadExternal", &body)["error"], code, "{body}");
+    }
+    assert_eq!(newest(team)["ts"], before["ts"]);
+
+    let blocks = json!([{ "type": "section", "text": { "type": "mrkdwn", "text": "The log" } }]);
+    let body = json!({ "channels": ["ops"], "files": [file], "blocks": blocks });
+    let response = call(team, "files.completeUploadExternal", &body);
+    assert_eq!(response["warning"], "blocks_shown_as_text");
+    assert_eq!(newest(team)["text"], "The log");
 }

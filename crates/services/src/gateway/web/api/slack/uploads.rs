@@ -108,21 +108,56 @@ pub(super) async fn receive(
 /// Handles `files.completeUploadExternal`: posts each of the uploaded `files` as a message of its
 /// own.
 pub(super) async fn complete(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let channel = arguments.text("channel_id").or_else(|| arguments.text("channels"));
-    let channel = channel.ok_or_else(|| SlackError::invalid("a file needs a `channel_id`"))?;
-    let mut caption = match arguments.text("initial_comment") {
-        Some(comment) => Content::of(call, &json!({ "text": comment })).await?.text,
-        None => String::new(),
-    };
+    let channel = only_channel(arguments)?;
+    let caption = caption(call, arguments).await?;
 
-    let mut posted = Vec::new();
+    // Find all files first, so that a wrong ID posts none of them.
+    let mut uploads = Vec::new();
     for file in arguments.0["files"].as_array().into_iter().flatten() {
         let upload = find_upload(call, file).await?;
-        posted.push(post_upload(call, upload, &channel, &caption, arguments).await?);
-        // Only the first file gets the caption.
-        caption.clear();
+        if uploads.contains(&upload) {
+            return Err(SlackError::invalid("`files` has the same file twice"));
+        }
+        uploads.push(upload);
     }
-    Ok(json!({ "files": posted }))
+    if uploads.is_empty() {
+        return Err(SlackError::invalid("missing required field: files"));
+    }
+
+    let mut posted = Vec::new();
+    for upload in uploads {
+        // Only the first file gets the caption.
+        let text = if posted.is_empty() { caption.text.as_str() } else { "" };
+        posted.push(post_upload(call, upload, &channel, text, arguments).await?);
+    }
+    Ok(caption.warn(json!({ "files": posted })))
+}
+
+/// The conversation that the arguments `channel_id` and `channels` name. They must name just one.
+fn only_channel(arguments: &Arguments) -> Result<String, SlackError> {
+    let mut channels = arguments.items("channels");
+    channels.extend(arguments.text("channel_id"));
+    channels.dedup();
+    match channels.as_slice() {
+        [] => Err(SlackError::invalid("a file needs a `channel_id`")),
+        [channel] => Ok(channel.clone()),
+        _ => Err(SlackError::invalid("upload the file once for each channel")),
+    }
+}
+
+/// The text that goes with the files: the `initial_comment`, or else the words of the `blocks`.
+async fn caption(call: &mut Call, arguments: &Arguments) -> Result<Content, SlackError> {
+    if let Some(comment) = arguments.text("initial_comment") {
+        return Content::of(call, &json!({ "text": comment })).await;
+    }
+
+    let blocks = &arguments.0["blocks"];
+    if blocks[0].is_null() {
+        return Ok(Content::default());
+    }
+    let mut content = Content::of(call, &json!({ "blocks": blocks })).await?;
+    content.warning = Some("a file's caption has only text".into());
+    Ok(content)
 }
 
 /// Finds the message in which an uploaded file is waiting. `file` is an element of the argument
