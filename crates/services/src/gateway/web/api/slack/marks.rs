@@ -9,7 +9,7 @@ use chatty_core::chat::features::apps::{AppRoomChange, ChangeAppRoom};
 use chatty_core::chat::features::timeline::annotations::React;
 use chatty_core::chat::features::timeline::pins::ListPins;
 use chatty_core::session::{Line, Target};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::super::call::{Call, Conversation};
 use super::chat::Subject;
@@ -56,7 +56,16 @@ pub(super) async fn get_reactions(
 ) -> Outcome {
     let Subject { conversation, entry, .. } = Subject::find(call, arguments, "timestamp").await?;
     let message = Reader::new(client, call, conversation.id).await?.message(&entry.event);
+    if arguments.flag("full") && message.as_ref().is_some_and(omits_reactors) {
+        return Err(SlackError::invalid("too many users have reacted to list all; leave out `full`"));
+    }
     Ok(json!({ "type": "message", "channel": channel_id(&conversation), "message": message }))
+}
+
+/// Whether a message's object has a reaction that counts more users than it lists.
+fn omits_reactors(message: &Value) -> bool {
+    let mut reactions = message["reactions"].as_array().into_iter().flatten();
+    reactions.any(|reaction| reaction["count"] != reaction["users"].as_array().map_or(0, Vec::len))
 }
 
 /// A conversation's pinned messages. A direct conversation has none.
@@ -104,4 +113,17 @@ pub(super) async fn list_pins(client: &Client, call: &mut Call, arguments: &Argu
         }));
     }
     Ok(json!({ "items": items }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shortened_list_of_reactors_is_not_full() {
+        let message = |count: u32| json!({ "reactions": [{ "count": count, "users": ["U1"] }] });
+        assert!(omits_reactors(&message(2)));
+        assert!(!omits_reactors(&message(1)));
+        assert!(!omits_reactors(&json!({})));
+    }
 }
