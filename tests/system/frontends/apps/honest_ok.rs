@@ -12,6 +12,7 @@ fn ok_means_that_it_happened() {
     scheduled_messages_are_listed_by_time(&team);
     update_refuses_what_an_edit_cannot_do(&team);
     upload_is_posted_whole_or_not_at_all(&team);
+    pin_does_not_claim_the_time_of_its_message(&team);
 }
 
 fn try_call(team: &Team, method: &str, body: &Value) -> Value {
@@ -171,4 +172,14 @@ fn upload_is_posted_whole_or_not_at_all(team: &Team) {
     let response = call(team, "files.completeUploadExternal", &body);
     assert_eq!(response["warning"], "blocks_shown_as_text");
     assert_eq!(newest(team)["text"], "The log");
+}
+
+fn pin_does_not_claim_the_time_of_its_message(team: &Team) {
+    let room = call(team, "conversations.create", &json!({ "name": "pinboard" }));
+    let channel = &room["channel"]["id"];
+    let posted = call(team, "chat.postMessage", &json!({ "channel": channel, "text": "Runbook" }));
+    call(team, "pins.add", &json!({ "channel": channel, "timestamp": posted["ts"] }));
+
+    let pins = call(team, "pins.list", &json!({ "channel": channel }));
+    assert_eq!(pins["items"][0]["created"], 0);
 }

@@ -102,13 +102,12 @@ pub(super) async fn list_pins(client: &Client, call: &mut Call, arguments: &Argu
 
     let mut items = Vec::new();
     for entry in pinned(call, &conversation).await? {
-        // This is when the message was sent, in Unix seconds, and not when it was pinned.
-        let created = entry.event.wall_ms / 1000;
         let message = reader.message(&entry.event);
         items.push(json!({
             "type": "message",
             "channel": channel_id(&conversation),
-            "created": created,
+            // The list doesn't say when a message was pinned.
+            "created": 0,
             "message": message,
         }));
     }
