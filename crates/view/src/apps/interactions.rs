@@ -249,11 +249,8 @@ impl Apps {
 
         let started_in = sent.started_in;
         let name = sent.app_name.clone();
-        let text = tr!(
-            "view-app-unreadable",
-            "{name} has answered, but its answer can't be shown.",
-            name
-        );
+        let text =
+            tr!("view-app-unreadable", "{name} has answered, but its answer can't be shown.", name);
         self.show_failure(started_in, text, conversations, session);
     }
 

@@ -109,7 +109,8 @@ fn scheduled_blocks_say_what_will_be_sent(team: &Team) {
     let post_at = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() + 86_400;
     let blocks = json!([{ "type": "section", "text": { "type": "mrkdwn", "text": "Agenda" } }]);
     for (key, expected) in [("text", "Agenda"), ("markdown_text", "Meeting")] {
-        let body = json!({ "channel": "ops", "post_at": post_at, "blocks": blocks, key: "Meeting" });
+        let body =
+            json!({ "channel": "ops", "post_at": post_at, "blocks": blocks, key: "Meeting" });
         let scheduled = call(team, "chat.scheduleMessage", &body);
         assert_eq!(scheduled["warning"], "blocks_shown_as_text", "{key}");
 

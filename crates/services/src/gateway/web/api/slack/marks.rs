@@ -57,7 +57,9 @@ pub(super) async fn get_reactions(
     let Subject { conversation, entry, .. } = Subject::find(call, arguments, "timestamp").await?;
     let message = Reader::new(client, call, conversation.id).await?.message(&entry.event);
     if arguments.flag("full") && message.as_ref().is_some_and(omits_reactors) {
-        return Err(SlackError::invalid("too many users have reacted to list all; leave out `full`"));
+        return Err(SlackError::invalid(
+            "too many users have reacted to list all; leave out `full`",
+        ));
     }
     Ok(json!({ "type": "message", "channel": channel_id(&conversation), "message": message }))
 }

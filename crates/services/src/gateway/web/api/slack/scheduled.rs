@@ -38,7 +38,8 @@ pub(super) async fn schedule(call: &mut Call, arguments: &Arguments) -> Outcome 
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let channel = ids::channel_id(&conversation);
     let mut content = Content::of(call, &arguments.0).await?;
-    let has_blocks = ["blocks", "attachments"].into_iter().any(|key| arguments.0[key][0].is_object());
+    let has_blocks =
+        ["blocks", "attachments"].into_iter().any(|key| !arguments.0[key][0].is_null());
     if has_blocks {
         content.layout = None;
         let reason = "a scheduled message has only text, and no buttons or other controls";
