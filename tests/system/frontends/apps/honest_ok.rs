@@ -57,6 +57,9 @@ fn concurrent_pieces_all_reach_the_stream(team: &Team) {
 #[test]
 fn answers_are_shown_or_reported() {
     let team = Team::new();
+    team.ann.ok(&["join", "den"]);
+    team.ann.ok(&["room", "den", "--invited"]);
+    team.cluster.wait_converged();
     let _bot = team.start("python3", "bot.py");
     let terminal = Terminal::start(&team.ann);
     terminal.wait_for_text("ops");
@@ -75,6 +78,15 @@ fn answers_are_shown_or_reported() {
     // This answer has a text beside `delete_original`.
     terminal.send("/deploy swap");
     team.wait_for("swapped", 1);
+
+    // The app can't post here. Only one error a second is recorded, so the command is repeated.
+    terminal.send("/join den");
+    eventually("the app's warning", LONG, || {
+        terminal.send("/deploy swap");
+        let app = team.ann.ok(&["app", "list"]).remove(0);
+        let is_noted = app["refused"]["error"] == "response_url: shown_only_to_user";
+        is_noted.then_some(()).ok_or(app.to_string())
+    });
 }
 
 fn view_is_updated_by_its_id_beside_an_external_id(team: &Team) {

@@ -238,17 +238,20 @@ async fn send_new(
     content: &Content,
     arguments: &Arguments,
 ) -> Outcome {
+    let mut response = json!({});
     if arguments.0["response_type"] == "in_channel" {
         match post_publicly(call, user, room, content, arguments).await {
             // The user still gets their answer, in private.
-            Err(error) if is_posting_forbidden(&error) => {}
+            Err(error) if is_posting_forbidden(&error) => {
+                response["warning"] = "shown_only_to_user".into();
+            }
             outcome => return outcome,
         }
     }
 
     let id = call.new_mid()?;
     content.reply_privately(call, user, room, id).await?;
-    Ok(content.warn(json!({})))
+    Ok(content.warn(response))
 }
 
 /// Whether an error means that the app may not post in the conversation.
