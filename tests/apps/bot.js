@@ -24,7 +24,7 @@ app.event("app_mention", async ({ event, client, say }) => {
     initial_comment: "the *log*",
   });
   for await (const page of client.paginate("conversations.history", { channel, limit: 2 }))
-    seen.push(...page.messages);
+    seen.push(...page.messages.filter(({ subtype }) => subtype !== "channel_join"));
   const { messages: replies } = await client.conversations.replies({ channel, ts: seen.at(-1).ts });
   const { user } = await client.users.info({ user: event.user });
   await client.chat.update({

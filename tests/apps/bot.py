@@ -82,6 +82,7 @@ def tour(event, client, say):
     client.reactions_add(channel=channel, timestamp=event["ts"], name="eyes")
     client.files_upload_v2(channel=channel, filename="log.txt", content="all is well", initial_comment="the *log*")
     seen = [it for page in client.conversations_history(channel=channel, limit=2) for it in page["messages"]]
+    seen = [it for it in seen if it.get("subtype") != "channel_join"]
     replies = client.conversations_replies(channel=channel, ts=seen[-1]["ts"])["messages"]
     name = client.users_info(user=event["user"])["user"]["name"]
     client.chat_update(channel=channel, ts=draft["ts"], text=f"{name} has {len(seen)} messages, {len(replies)} in a thread")

@@ -66,7 +66,8 @@ pub(super) async fn post(
     content: &Content,
     arguments: &Arguments,
 ) -> Outcome {
-    let (to, mut extras) = destination(call, conversation, arguments).await?;
+    let (mut to, mut extras) = destination(call, conversation, arguments).await?;
+    to.id = objects::bot_message_id(call, arguments)?;
     extras.buttons.clone_from(&content.buttons);
     extras.layout = content.layout.clone().map(Arc::new);
     let sent = to.post(call, &content.text, &extras).await?;

@@ -63,7 +63,8 @@ pub(super) fn callback(
 }
 
 /// Converts one of chatty's events. A message that mentions the app outside a direct conversation
-/// yields two of Slack's events, `message` and `app_mention`. Anything else yields at most one.
+/// yields two of Slack's events, `message` and `app_mention`. A join yields `member_joined_channel`
+/// and a `channel_join` message. Anything else yields at most one.
 pub(super) async fn to_slack_events(
     client: &Client,
     app: AccountId,
@@ -99,6 +100,13 @@ pub(super) async fn to_slack_events(
     };
     let Some(mut slack_event) = converted else { return Ok(Vec::new()) };
 
+    let join_message = objects::join_message(event, team).map(|mut message| {
+        message["channel"] = channel.as_str().into();
+        message["channel_type"] = channel_type.into();
+        message["event_ts"] = message["ts"].clone();
+        message
+    });
+
     // Membership events use other values for `channel_type`: `C` if public, and `G` if private.
     let is_membership =
         slack_event["type"].as_str().is_some_and(|kind| kind.starts_with("member_"));
@@ -116,7 +124,7 @@ pub(super) async fn to_slack_events(
         mention["type"] = "app_mention".into();
         return Ok(vec![slack_event, mention]);
     }
-    Ok(vec![slack_event])
+    Ok(std::iter::once(slack_event).chain(join_message).collect())
 }
 
 /// What the replica knows about the conversation of an event.

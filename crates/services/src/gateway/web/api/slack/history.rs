@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use super::super::call::{Call, Conversation};
 use super::super::parameters::Position;
 use super::ids::{self, find_channel, find_message};
-use super::objects::Reader;
+use super::objects::{Reader, join_ts};
 use super::{Arguments, Client, Outcome, SlackError};
 
 /// The most replies that one call reads. Slack's pages of a thread start with the oldest reply, but
@@ -122,8 +122,8 @@ pub(super) async fn history(client: &Client, call: &mut Call, arguments: &Argume
     let mut before = parse_cursor(arguments)?.unwrap_or(latest);
     let limit = arguments.limit(PAGE_LINES_MAX);
 
-    // Read backwards in time until the app's page is full. Entries that are not messages, such as
-    // joins and topics, don't count.
+    // Read backwards in time until the app's page is full. Entries that Slack's history doesn't
+    // have here, such as leaves and topics, don't count.
     let mut entries = Vec::new();
     let mut has_more = true;
     while has_more && entries.len() < limit as usize {
@@ -133,7 +133,11 @@ pub(super) async fn history(client: &Client, call: &mut Call, arguments: &Argume
         has_more = stored.more && before > oldest;
 
         for entry in stored.lines.into_iter().rev() {
-            let is_message = entry.identity().is_some();
+            // A join's timestamp leads to no exact position, so `oldest` may not have excluded it.
+            let is_join = join_ts(&entry.event).is_some_and(|ts| {
+                arguments.flag("inclusive") || Some(ts) != arguments.text("oldest")
+            });
+            let is_message = entry.identity().is_some() || is_join;
             if is_message && entry.key() > oldest {
                 entries.push(entry);
             }

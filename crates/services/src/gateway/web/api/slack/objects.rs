@@ -10,7 +10,7 @@
 //! message.
 
 use chatty_archive::slack::{reaction_name, to_mrkdwn, unpack};
-use chatty_core::event::Event;
+use chatty_core::event::{Body, Event, Join};
 use chatty_core::id::{AccountId, Mid, RoomId};
 use chatty_core::types::button::Button;
 use chatty_core::types::file::Attachment;
@@ -30,6 +30,56 @@ pub(super) fn mrkdwn(text: &str, mentioned: &MentionedUsers) -> String {
     to_mrkdwn(text, &|name| mentioned.account(name).map(user_id))
 }
 
+/// The lowest 32 bits of the ID of a message that an app has posted under a name or an icon of its
+/// choice. chatty shows neither, so it stores only this mark, which also outlasts edits. These bits
+/// are otherwise random.
+const BOT_MESSAGE_MARK: u32 = 0xb07b_07b0;
+
+/// The ID for a new message if its arguments make it a `bot_message`, and otherwise `None`.
+pub(super) fn bot_message_id(
+    call: &Call,
+    arguments: &Arguments,
+) -> Result<Option<Mid>, SlackError> {
+    let has_own_look =
+        ["username", "icon_emoji", "icon_url"].iter().any(|name| arguments.text(name).is_some());
+    if !has_own_look || arguments.flag("as_user") {
+        return Ok(None);
+    }
+
+    let high_bits = call.new_mid()?.bits() & !u128::from(u32::MAX);
+    Ok(Some(Mid::new(high_bits | u128::from(BOT_MESSAGE_MARK))))
+}
+
+/// Whether a message has the subtype `bot_message`. As in Slack, an app's ordinary messages don't.
+const fn is_bot_message(author: AccountId, mid: Mid) -> bool {
+    author.is_webhook() || (author.is_app() && mid.bits() as u32 == BOT_MESSAGE_MARK)
+}
+
+/// The timestamp of the `channel_join` message for an event, or `None` if it has no such message.
+pub(super) fn join_ts(event: &Event) -> Option<String> {
+    if event.kind != Join::KIND || event.room.is_conversation() {
+        return None;
+    }
+
+    // Several joins can come from one request, so the event's own ID may not tell them apart.
+    let random = xxhash_rust::xxh3::xxh3_128(&event.actor.to_bytes());
+    Some(ts(Mid::at(event.hlc.ms(), random)))
+}
+
+/// The `channel_join` message for a join. It has no `bot_id`, even if an app has joined.
+pub(super) fn join_message(event: &Event, team: &str) -> Option<Value> {
+    let ts = join_ts(event)?;
+    let user = user_id(event.actor);
+    Some(json!({
+        "type": "message",
+        "subtype": "channel_join",
+        "text": format!("<@{user}> has joined the channel"),
+        "user": user,
+        "ts": ts,
+        "team": team,
+    }))
+}
+
 /// Starts a message's object, with the keys that identify the message and its author. The caller
 /// adds the text.
 pub(super) fn message_base(author: AccountId, mid: Mid, team: &str) -> Value {
@@ -41,6 +91,10 @@ pub(super) fn message_base(author: AccountId, mid: Mid, team: &str) -> Value {
     }
     if author.is_app() {
         message["app_id"] = ids::encode('A', author.bits()).into();
+    }
+    // Slack leaves out the `user` here, but programs may rely on it to skip their own messages.
+    if is_bot_message(author, mid) {
+        message["subtype"] = "bot_message".into();
     }
     message
 }
@@ -64,6 +118,9 @@ pub(super) fn written(call: &Call, mid: Mid, content: &Content, arguments: &Argu
     let mut message = message_base(call.account(), mid, &ids::team_id(call));
     message["text"] = arguments.text("text").unwrap_or_else(|| content.text.clone()).into();
     add_layout(&mut message, content.layout.as_ref());
+    if is_bot_message(call.account(), mid) {
+        message["username"] = json!(call.welcome.nick);
+    }
     message
 }
 
@@ -102,9 +159,20 @@ impl Reader {
         Ok(Self { origin: client.origin.clone(), team: ids::team_id(call), room: name })
     }
 
-    /// Converts a message. Returns `None` if the event is not a message.
+    /// Converts a message or a join. Returns `None` for any other event.
     pub(super) fn message(&self, event: &Event) -> Option<Value> {
+        if event.kind == Join::KIND {
+            return join_message(event, &self.team);
+        }
+
         let mut message = message_base(event.actor, event.mid, &self.team);
+        if is_bot_message(event.actor, event.mid) {
+            match event.body() {
+                Some(Body::Msg(body)) => message["username"] = body.nick.into(),
+                Some(Body::Direct(body)) => message["username"] = body.nick.into(),
+                _ => {}
+            }
+        }
         let details = event.details();
 
         // The stored text of a message with a file includes a label for the file. Leave that out.
