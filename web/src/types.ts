@@ -1059,6 +1059,8 @@ role: ChatRole,
 presence: Presence,
 /** Whether they have no way to log in on another device. */
 is_guest: boolean,
+/** Whether the account is an app's. */
+is_app: boolean,
 /** Whether they use single sign-on. */
 is_linked: boolean,
 /** Whether a group at the provider makes them an administrator. */

@@ -123,6 +123,7 @@ export const accounts = (): ManagedUser[] =>
     full_name: "",
     role: "member",
     is_guest: !is_registered,
+    is_app: false,
     is_linked: false,
     is_provider_admin: false,
     is_login_expired: false,

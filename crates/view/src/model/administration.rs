@@ -82,6 +82,8 @@ pub struct ManagedUser {
     pub presence: Presence,
     /// Whether they have no way to log in on another device.
     pub is_guest: bool,
+    /// Whether the account is an app's.
+    pub is_app: bool,
     /// Whether they use single sign-on.
     pub is_linked: bool,
     /// Whether a group at the provider makes them an administrator.
@@ -178,7 +180,9 @@ impl From<AccountInfo> for ManagedUser {
                 _ => ChatRole::Member,
             },
             presence: presence_of(info.seen),
-            is_guest: info.login == LoginMethod::Guest,
+            // An app has no password either, but it logs in with its tokens.
+            is_guest: info.login == LoginMethod::Guest && !info.account.is_app(),
+            is_app: info.account.is_app(),
             is_linked: info.login == LoginMethod::Provider,
             is_provider_admin: info.is_provider_admin,
             is_login_expired: info.is_login_expired,
@@ -203,7 +207,8 @@ impl From<&UserSummary> for ManagedUser {
                 Role::Member => ChatRole::Member,
             },
             presence: user.presence.clone(),
-            is_guest: !user.is_registered,
+            is_guest: !user.is_registered && !user.account.is_app(),
+            is_app: user.account.is_app(),
             is_suspended: user.suspended.is_some(),
             ..Self::default()
         }

@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import { t } from "../../i18n";
 import type { AccountFilter, AccountList, ChatRole, ManagedUser, Presence } from "../../types";
 import { Avatar } from "../components/avatar";
+import { tagText } from "../people/names";
 import { formatDuration, formatShortDay } from "../util/time-format";
 import { Identities } from "./identities";
 import { Failure, List, type PageProps, PageTabs, Row, Search, useLoad, useSettled } from "./parts";
@@ -119,6 +120,7 @@ function UserRow({ session, snapshot, person, user, address }: RowProps): JSX.El
         </>
       }
       tags={[
+        user.is_app && tagText("app"),
         user.role !== "member" && t(ROLES[user.role]),
         external !== null && t("external-tag"),
         external?.ends_ms != null &&

@@ -28,8 +28,8 @@ export function UserActions({ isOwner, ...props }: Props & { isOwner: boolean })
       {user.is_provider_admin && <p>{t("admin-provider-admin")}</p>}
       {!canManage && <p>{isOwner ? t("admin-you-are-owner") : t("admin-owner-manages")}</p>}
       <div>
-        {canManage && isOwner && !user.external && <Roles {...props} />}
-        {canManage && <Conversion {...props} />}
+        {canManage && isOwner && !user.external && !user.is_app && <Roles {...props} />}
+        {canManage && !user.is_app && <Conversion {...props} />}
         <button onClick={() => openDialog({ kind: "audit", person: user })}>{t("admin-show-audit")}</button>
       </div>
       {canManage && user.external && <EndDate key={user.external.ends_ms} {...props} terms={user.external} />}
@@ -98,7 +98,7 @@ function OwnerActions({ session, user }: Props): JSX.Element {
   const isActive = !user.is_suspended;
   return (
     <>
-      {isActive && !user.is_linked && <ResetButton {...{ session, account, nick }} />}
+      {isActive && !user.is_linked && !user.is_app && <ResetButton {...{ session, account, nick }} />}
       {user.is_linked && (
         <ConfirmButton
           title={t("admin-unlink-question", { nick })}
