@@ -19,6 +19,7 @@
 #[cfg(any(test, feature = "models"))]
 mod inspect;
 mod api;
+mod app_directory;
 mod apps;
 mod audit;
 mod calls;
@@ -68,6 +69,7 @@ use crate::types::vector::Vector;
 use crate::wire::frame::{EPHEMERAL_BATCH_MAX, EphemeralBatch, Frame};
 use crate::wire::session::ServerState;
 
+pub use app_directory::{AppDirectory, ListedRoom, UserChange};
 pub use apps::RoomMilestones;
 pub use checkpoint::Checkpoint;
 pub use import_log::ImportBlocked;

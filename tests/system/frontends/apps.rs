@@ -1,5 +1,6 @@
 //! Apps, with Slack's own libraries. The programs are in `tests/apps`.
 
+mod events;
 mod forms;
 mod honest_ok;
 mod web_api;

@@ -389,7 +389,7 @@ impl ReplicatedState {
 
     /// All names that a room has had, oldest first, each with the event that gave it. The list is
     /// empty until the room's creation has arrived.
-    fn names_of(&self, room: RoomId) -> Vec<(Key, &str)> {
+    pub(crate) fn names_of(&self, room: RoomId) -> Vec<(Key, &str)> {
         let creation = self.registers.get(&RegisterKey::Room(room));
         let Some(Register::Room { key, name, .. }) = creation else { return Vec::new() };
         let mut names = vec![(*key, name.as_str())];

@@ -71,8 +71,13 @@ impl<'a> Viewer<'a> {
         state.identity_holder(other).is_some_and(|holder| self.sees(holder))
     }
 
+    /// Whether the viewer sees users without having a room or a conversation in common.
+    pub(crate) const fn sees_everyone(&self) -> bool {
+        self.sees_everyone
+    }
+
     /// Whether the member list of `room` shows `member` to the viewer.
-    fn sees_in_member_list(&mut self, room: RoomId, member: AccountId) -> bool {
+    pub(crate) fn sees_in_member_list(&mut self, room: RoomId, member: AccountId) -> bool {
         let Self { chat, now_ms, account, .. } = *self;
         let state = &chat.state;
         let can_read_as_outsider = *self.is_readable_public_room.entry(room).or_insert_with(|| {

@@ -16,7 +16,7 @@
 //! - `chat`, `scheduled`, `streams`, `views`, `users`, `conversations`, `history`, `marks`,
 //!   `uploads`: the methods
 //! - `content`, `objects`: messages from an app, and messages for an app
-//! - `socket`, `events`: Socket Mode, in which an app receives events over a WebSocket
+//! - `socket`, `events`, `directory`: Socket Mode, in which an app receives events over a WebSocket
 //! - `interactions`, `actions`, `responses`, `request_url`: a user's commands, clicks and forms,
 //!   and the app's responses to them
 //! - `links`, `tickets`: links, and the encrypted IDs with which an app opens and updates dialogs
@@ -26,6 +26,7 @@ mod arguments;
 mod chat;
 mod content;
 mod conversations;
+mod directory;
 mod error;
 mod events;
 mod history;

@@ -24,9 +24,12 @@ use yaml_rust2::Yaml;
 /// The largest manifest file. Real ones have a few kilobytes.
 const FILE_BYTES_MAX: usize = 1 << 20;
 /// The Slack events that chatty can send to an app.
-const SUPPORTED_EVENTS: [&str; 10] = [
+const SUPPORTED_EVENTS: [&str; 15] = [
     "app_home_opened",
     "app_mention",
+    "channel_created",
+    "channel_rename",
+    "im_created",
     "member_joined_channel",
     "member_left_channel",
     "message.channels",
@@ -35,6 +38,8 @@ const SUPPORTED_EVENTS: [&str; 10] = [
     "message.mpim",
     "reaction_added",
     "reaction_removed",
+    "team_join",
+    "user_change",
 ];
 /// The parts of a manifest that chatty doesn't support: the path of keys to each, and how to
 /// describe it to the user.
@@ -197,15 +202,15 @@ mod tests {
     fn json_and_yaml_give_the_same_and_name_what_is_missing() {
         let yaml = "display_information: {name: a}\r\nfeatures:\r\n  app_home: {home_tab_enabled: true}\r\n  slash_commands:\r\n    - command: /go\r\n  \
                     shortcuts:\r\n    - {name: File, callback_id: f, type: message}\r\nsettings:\r\n  socket_mode_enabled: true\r\n  \
-                    event_subscriptions: {bot_events: [app_mention, team_join]}";
+                    event_subscriptions: {bot_events: [team_join, pin_added]}";
         let json = r#"{"display_information":{},"features":{"app_home":{"home_tab_enabled":true},"slash_commands":[{"command":"\/go"}],
 	"shortcuts":[{"name":"File","callback_id":"f","type":"message"}]},"settings":{"socket_mode_enabled":true,
-	"event_subscriptions":{"bot_events":["team_join"]}}}"#;
+	"event_subscriptions":{"bot_events":["pin_added"]}}}"#;
         let surfaces = AppSurfaces::new(true, vec![Shortcut::new("File".into(), "f".into(), true)]);
         let expected = Ok(Manifest {
             commands: vec!["go".into()],
             surfaces,
-            unsupported: vec!["the event team_join".into()],
+            unsupported: vec!["the event pin_added".into()],
         });
         assert_eq!([&parse(yaml), &parse(json)], [&expected; 2]);
         for not_a_manifest in ["", "{", "- a", r#"{"name":"package"}"#] {

@@ -32,6 +32,7 @@ use tokio_tungstenite::tungstenite::Message;
 
 use super::super::call::{attach, inspect};
 use super::super::cursor::{Cursor, LastEventId};
+use super::directory::{Announcement, Directory};
 use super::ids::{self, encode};
 use super::{Client, SlackError, events, interactions, responses};
 use crate::gateway::web::files::{StreamedResponse, streamed};
@@ -50,6 +51,8 @@ const SILENCE_LIMIT: Duration = Duration::from_secs(30);
 const IDLE_SAVE_PERIOD: Duration = Duration::from_mins(10);
 /// How often a socket that stands by checks whether the newer one is gone.
 const STANDBY_PERIOD: Duration = Duration::from_secs(1);
+/// How often a socket looks for changes to users and rooms.
+const DIRECTORY_PERIOD: Duration = Duration::from_secs(1);
 /// How long each step of closing a socket may take.
 const CLOSE_LIMIT: Duration = Duration::from_secs(1);
 
@@ -147,6 +150,11 @@ struct ActiveSocket<'a> {
     session: LocalSession,
     /// The events that have been sent to the app or skipped, whether or not it has confirmed them.
     cursor: Cursor,
+    /// The users and conversations that the app has been told about.
+    directory: Directory,
+    directory_checked_at: Instant,
+    /// Whether a change to the directory was sent, which only the next progress report may cover.
+    awaits_progress: bool,
     /// The state that is saved on the servers. Its cursor covers only the events that the app has
     /// confirmed with a pong.
     state: AppSocket,
@@ -205,8 +213,10 @@ impl<'a> ActiveSocket<'a> {
 
         let (session, welcome) =
             attach(&client.gateway, &client.head()?, client.from, Some(vector.clone())).await?;
-        let cursor = Cursor::new(vector, &durable, running_logs);
         let now = Instant::now();
+        let directory =
+            Directory::load(client, app, team, vector.clone(), welcome.clock_ms).await?;
+        let cursor = Cursor::new(vector, &durable, running_logs);
 
         state.id = socket_id;
         state.is_open = true;
@@ -219,6 +229,9 @@ impl<'a> ActiveSocket<'a> {
             team,
             session,
             cursor,
+            directory,
+            directory_checked_at: now,
+            awaits_progress: false,
             state,
             saved_at: now,
             has_taken_over: false,
@@ -280,6 +293,12 @@ impl<'a> ActiveSocket<'a> {
                     }
                     self.on_item(item).await?;
                 }
+                () = sleep_until(self.directory_checked_at + DIRECTORY_PERIOD) => {
+                    if self.check_replaced().await? {
+                        return Ok(());
+                    }
+                    self.check_directory().await?;
+                }
                 () = sleep_until(self.pinged_at + wait) => match self.pending_ping {
                     Some(_) => return Err(socket_error("the app is silent")),
                     None => self.ping().await?,
@@ -288,9 +307,32 @@ impl<'a> ActiveSocket<'a> {
         }
     }
 
+    /// Tells the app of changes to users and rooms.
+    async fn check_directory(&mut self) -> Result<(), SlackError> {
+        let now_ms = self.now_ms();
+        let mut news = self.directory.news(now_ms).await?;
+        news.extend(self.directory.profile_changes(now_ms).await?);
+        self.directory_checked_at = Instant::now();
+        self.announce(news).await
+    }
+
+    async fn announce(&mut self, news: Vec<Announcement>) -> Result<(), SlackError> {
+        for Announcement { id, slack_event } in news {
+            let payload = events::callback(self.app, self.team, &id, self.now_ms(), slack_event);
+            self.send_envelope("events_api", payload).await?;
+            self.needs_save = true;
+            self.awaits_progress = true;
+        }
+        Ok(())
+    }
+
     /// Sends a ping. If a save is due, notes the current cursor, so that the pong can save it.
     async fn ping(&mut self) -> Result<(), SlackError> {
         let is_save_due = self.needs_save || self.saved_at.elapsed() > IDLE_SAVE_PERIOD;
+        if is_save_due {
+            // The next socket assumes that the app knows all users and rooms that the cursor covers.
+            self.check_directory().await?;
+        }
         let cursor_to_save = is_save_due.then(|| self.cursor.to_string());
         self.needs_save = false;
 
@@ -399,6 +441,7 @@ impl<'a> ActiveSocket<'a> {
                 for (log, upto) in token.vector.iter() {
                     self.cursor.raise(log, upto);
                 }
+                self.needs_save |= std::mem::take(&mut self.awaits_progress);
             }
             // The server has skipped some entries. They count as one missed event.
             Ok(Item::Gap(_)) => {
@@ -430,7 +473,12 @@ impl<'a> ActiveSocket<'a> {
             return Ok(());
         }
 
-        if time_ms + AGE_MAX_MS < self.now_ms() {
+        // Even an entry that is too old can start a conversation, in which newer ones follow.
+        let now_ms = self.now_ms();
+        let introductions = self.directory.introductions(entry, &self.cursor, now_ms).await?;
+        self.announce(introductions).await?;
+
+        if time_ms + AGE_MAX_MS < now_ms {
             self.state.missed += 1;
         } else {
             let slack_events =

@@ -117,6 +117,11 @@ struct Profile {
 impl User {
     /// Converts one of chatty's profiles.
     fn new(call: &Call, user: UserProfile) -> Self {
+        Self::in_team(&team_id(call), call.now_ms(), user)
+    }
+
+    /// Like [`Self::new`], without a call. `team` is Slack's ID for the cluster.
+    fn in_team(team: &str, now_ms: u64, user: UserProfile) -> Self {
         let account = user.account;
         let real_name = if user.name.is_empty() { user.nick.clone() } else { user.name };
         let (first_name, last_name) = real_name.split_once(' ').unwrap_or((&real_name, ""));
@@ -139,7 +144,7 @@ impl User {
             status_emoji,
             status_text: status.text,
             status_expiration: status.expires_ms.unwrap_or(0) / 1000,
-            team: team_id(call),
+            team: team.to_owned(),
             bot_id: account.is_bot().then(|| encode('B', account.bits())),
             api_app_id: account.is_app().then(|| encode('A', account.bits())),
             ..Profile::default()
@@ -147,7 +152,7 @@ impl User {
 
         Self {
             id: user_id(account),
-            team_id: team_id(call),
+            team_id: team.to_owned(),
             name: user.nick,
             real_name,
             deleted: user.is_deleted,
@@ -160,11 +165,16 @@ impl User {
             is_bot: account.is_bot(),
             // chatty doesn't record when a profile was changed. Reporting the current time keeps
             // apps from caching the profile for ever.
-            updated: call.now_ms() / 1000,
+            updated: now_ms / 1000,
             locale: "en-US",
             ..Self::default()
         }
     }
+}
+
+/// Slack's object for a user, as an event has it.
+pub(super) fn object(team: &str, now_ms: u64, user: UserProfile) -> Value {
+    json!(User::in_team(team, now_ms, user))
 }
 
 /// Looks up an account's profile. For a webhook, this makes up a profile with only its name.

@@ -1,0 +1,124 @@
+//! The events about users and rooms, and the subtypes of messages.
+
+use std::path::PathBuf;
+
+use super::*;
+
+/// An app that writes its events to a file.
+struct Recorder {
+    _bot: Bot,
+    file: PathBuf,
+}
+
+impl Recorder {
+    fn start(team: &Team, server: &str) -> Self {
+        let file = team.cluster.folder().join(format!("events-{server}"));
+        let mut command = team.command("python3", "events.py");
+        command.env("SLACK_API_URL", format!("{}/api/", team.cluster.web_address(server)));
+        command.stdout(std::fs::File::create(&file).unwrap());
+        Self { _bot: Bot(command.spawn().unwrap()), file }
+    }
+
+    fn output(&self) -> String {
+        std::fs::read_to_string(&self.file).unwrap()
+    }
+
+    /// Waits for the first event that has these values at these paths, and returns its position.
+    fn find(&self, fields: &[(&str, &str)]) -> usize {
+        eventually(&format!("{fields:?}"), LONG, || {
+            let output = self.output();
+            let position = output.lines().position(|line| {
+                let event: Value = serde_json::from_str(line).unwrap_or_default();
+                fields.iter().all(|(path, value)| event.pointer(path) == Some(&json!(value)))
+            });
+            position.ok_or(output)
+        })
+    }
+
+    fn team_join(&self, nick: &str) -> usize {
+        self.find(&[("/type", "team_join"), ("/user/name", nick)])
+    }
+
+    fn im_created(&self, user: &str) -> usize {
+        self.find(&[("/type", "im_created"), ("/user", user)])
+    }
+
+    /// The ID of the user in the `team_join` for this nickname.
+    fn user_id(&self, nick: &str) -> String {
+        let position = self.team_join(nick);
+        let output = self.output();
+        let event: Value = serde_json::from_str(output.lines().nth(position).unwrap()).unwrap();
+        event["user"]["id"].as_str().unwrap().to_owned()
+    }
+
+    fn assert_introduced_before_direct_message(&self, nick: &str, text: &str) {
+        let created = self.im_created(&self.user_id(nick));
+        assert!(self.team_join(nick) < created && created < self.find(&[("/text", text)]));
+    }
+}
+
+#[test]
+fn app_learns_of_users_and_rooms_before_it_needs_them() {
+    let team = Team::new();
+    let first = Recorder::start(&team, "s1");
+    team.wait_connected();
+
+    let bob = team.cluster.user("bob").on("s3");
+    bob.ok(&["join", "ops"]);
+    bob.ok(&["dm", "deploy", "first from bob"]);
+    let bobs_id = first.user_id("bob");
+    let joined = first.find(&[("/type", "member_joined_channel"), ("/user", bobs_id.as_str())]);
+    assert!(first.team_join("bob") < joined);
+    first.find(&[("/subtype", "channel_join"), ("/user", bobs_id.as_str())]);
+    first.assert_introduced_before_direct_message("bob", "first from bob");
+
+    team.ann.ok(&["group", "bob", "--name", "hidden-den"]);
+    team.ann.ok(&["rename", "hidden-den", "hidden-cave"]);
+    team.ann.ok(&["join", "tea"]);
+    first.find(&[("/type", "channel_created"), ("/channel/name", "tea")]);
+    team.ann.ok(&["rename", "tea", "soup"]);
+    first.find(&[("/type", "channel_rename"), ("/channel/name", "soup")]);
+    bob.ok(&["nick", "rob"]);
+    first.find(&[("/type", "user_change"), ("/user/name", "rob")]);
+
+    bots_and_joins_have_subtypes(&team, &first);
+    assert!(!first.output().contains("hidden-"), "{}", first.output());
+    drop(first);
+
+    // The app catches up at another server.
+    let cid = team.cluster.user("cid").on("s3");
+    cid.ok(&["dm", "deploy", "first from cid"]);
+    team.ann.ok(&["rename", "soup", "stew"]);
+    team.ann.ok(&["join", "cake"]);
+    team.cluster.wait_converged();
+
+    let second = Recorder::start(&team, "s2");
+    second.assert_introduced_before_direct_message("cid", "first from cid");
+    second.find(&[("/channel/name", "stew")]);
+    second.find(&[("/type", "channel_created"), ("/channel/name", "cake")]);
+    let output = second.output();
+    assert!(!output.contains("hidden-") && !output.contains(r#""name": "ann""#), "{output}");
+}
+
+fn bots_and_joins_have_subtypes(team: &Team, recorder: &Recorder) {
+    let token = team.app["bot_token"].as_str().unwrap();
+    team.call("chat.postMessage", token, "channel=ops&text=plain");
+    team.call("chat.postMessage", token, "channel=ops&text=named&username=robot");
+    let webhook = team.ann.ok(&["webhook", "create", "ops", "--name", "alerts"]).remove(0);
+    team.cluster.wait_converged();
+    let url = webhook["urls"][0].as_str().unwrap();
+    http_request("POST", url, &["Content-Type: application/json"], br#"{"text":"hooked"}"#);
+
+    recorder.find(&[("/text", "named"), ("/subtype", "bot_message")]);
+    recorder.find(&[("/text", "hooked"), ("/subtype", "bot_message"), ("/username", "alerts")]);
+
+    let history = team.call("conversations.history", token, "channel=ops");
+    let messages = history["messages"].as_array().unwrap();
+    let subtypes: Value = messages[..4].iter().map(|message| message["subtype"].clone()).collect();
+    assert_eq!(subtypes, json!(["bot_message", "bot_message", null, "channel_join"]));
+
+    // A program that polls from the newest timestamp must not get the join again.
+    let after_join = format!("channel=ops&oldest={}", messages[3]["ts"].as_str().unwrap());
+    let newer = team.call("conversations.history", token, &after_join);
+    assert_eq!(newer["messages"], json!(messages[..3]));
+}
