@@ -214,3 +214,23 @@ impl From<&UserSummary> for ManagedUser {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn app_without_a_password_is_not_a_guest() {
+        let summary = UserSummary {
+            account: AccountId::of_app(1, 1),
+            nick: "deploy".into(),
+            is_registered: false,
+            presence: Presence::Online,
+            rooms: 0,
+            role: Role::Member,
+            suspended: None,
+        };
+        let user = ManagedUser::from(&summary);
+        assert!(user.is_app && !user.is_guest);
+    }
+}
