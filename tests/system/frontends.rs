@@ -3,6 +3,7 @@
 pub mod api;
 mod apps;
 mod browser;
+mod budgets;
 pub mod file_urls;
 mod http2;
 mod irc_clients;
