@@ -14,6 +14,7 @@
 mod routes;
 mod route_table;
 mod api;
+mod budget;
 mod client_certificate;
 mod deadline;
 mod edit_locks;
@@ -48,6 +49,7 @@ mod acme;
 mod renewal;
 mod private_root;
 mod root_page;
+mod workers;
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -87,6 +89,7 @@ use files::RequestLimiter;
 pub(crate) use site::own_origin;
 use site::{Site, SiteUpdater, SiteWatch};
 use tls::{Scope, TlsClient};
+use workers::Workers;
 
 pub use assets::WebFiles;
 pub use automatic_https::root_fingerprint;
@@ -151,6 +154,8 @@ struct Inner {
     edit_locks: edit_locks::EditLocks,
     /// Limits the requests that hold parts of a file in memory.
     file_requests: RequestLimiter,
+    /// Limits the work on the documents that other programs send.
+    workers: Workers,
     /// The Tokio runtime on which sessions are spawned. It may not be the current one, because a
     /// connection moves to other threads once it transfers a file.
     runtime: Handle,
@@ -277,6 +282,7 @@ impl WebGateway {
             http_addresses: AddressLimiter::new(ADDRESS_CONNECTIONS_MAX),
             edit_locks: edit_locks::EditLocks::default(),
             file_requests: RequestLimiter::new(),
+            workers: Workers::new(),
             runtime: Handle::current(),
         }))
     }

@@ -38,8 +38,10 @@ use hyper::{HeaderMap, Method, Request, StatusCode};
 use tokio::time::timeout;
 
 use super::assets::{HttpResponse, plain_text, response, set_header};
+use super::budget::{Budget, Excess};
 use super::idempotency::IdempotencyKey;
 use super::route_table::{Admitted, Blocked};
+use super::workers::Share;
 use super::{Caller, WebGateway, origin};
 use payload::Message;
 
@@ -129,6 +131,12 @@ impl From<Rejection> for HookError {
     }
 }
 
+impl From<Excess> for HookError {
+    fn from(excess: Excess) -> Self {
+        payload::invalid(excess.to_string())
+    }
+}
+
 impl WebGateway {
     /// Responds to a request for a path under [`PREFIX`]. For this route, `admission` is an error
     /// only if the request came unencrypted.
@@ -194,12 +202,17 @@ impl WebGateway {
         // Check the secret first, so that strangers can't make the server hold and parse bodies.
         let kind = check_secret(&mut session, &secret).await?;
         if kind == WebhookKind::Paging {
-            let body = read_body(body, ALERTS_BYTES_MAX, "send fewer alerts at once").await?;
-            return post_alerts(&mut session, secret, body, &request.headers).await;
+            let share = self.0.workers.paging_share(secret.reveal());
+            let posted = post_alerts(&mut session, &share, secret, body, &request.headers).await;
+            return posted.map_err(|error| match error.status {
+                // Alertmanager would give up after a 429, so it gets a 503 instead.
+                StatusCode::TOO_MANY_REQUESTS => Rejection::unavailable(&error.reason).into(),
+                _ => error,
+            });
         }
 
-        let body = read_body(body, BODY_BYTES_MAX, "send a shorter message").await?;
-        let Message { text, layout, is_urgent } = payload::message(&body)?;
+        let share = self.0.workers.share(secret.reveal());
+        let Message { text, layout, is_urgent } = read_message(&share, body).await?;
         let retry = retry_ids(&mut session, &request.headers).await?;
         let mut post = PostWebhook::new(secret, text, retry);
         post.layout = layout;
@@ -230,11 +243,42 @@ async fn check_secret(
     Ok(if is_paging { WebhookKind::Paging } else { WebhookKind::Ordinary })
 }
 
+/// Reads and converts the body of a request to an ordinary webhook.
+async fn read_message(share: &Share, body: &mut Incoming) -> Result<Message, HookError> {
+    let declared_bytes = body.size_hint().exact();
+    let _memory = share.reserve_body(declared_bytes, BODY_BYTES_MAX).await?;
+    let body = read_body(body, BODY_BYTES_MAX, "send a shorter message").await?;
+
+    // Even a small body can be expensive to convert.
+    let convert = || -> Result<Message, HookError> {
+        check_budget(&String::from_utf8_lossy(&body))?;
+        payload::message(&body)
+    };
+    share.run(convert).await?
+}
+
+/// Checks each text that [`payload::parse`] may take for the JSON in a body.
+fn check_budget(body: &str) -> Result<(), Excess> {
+    Budget::default().charge_json(body.as_bytes())?;
+    if body.trim_start_matches('\u{feff}').trim_start().starts_with('{') {
+        return Ok(());
+    }
+
+    // A form has its JSON in a field, which a careless sender has not encoded.
+    Budget::default().charge_form(body.as_bytes())?;
+    for (_name, value) in form_urlencoded::parse(body.as_bytes()) {
+        Budget::default().charge_json(value.as_bytes())?;
+    }
+    let unencoded = body.split_once('=').map_or("", |(_name, rest)| rest);
+    Budget::default().charge_json(unencoded.as_bytes())
+}
+
 /// Posts the alerts in the body of a request to a paging webhook.
 async fn post_alerts(
     session: &mut LocalSession,
+    share: &Share,
     secret: Secret,
-    body: Bytes,
+    body: &mut Incoming,
     headers: &HeaderMap,
 ) -> Result<(), HookError> {
     // The key identifies the alert if the body is not in Alertmanager's format. Without a delivery
@@ -244,25 +288,18 @@ async fn post_alerts(
         None => random::bytes::<16>().map_err(|_| not_responding())?.to_vec(),
     };
 
-    // Each report describes one alert. Parsing megabytes of them must not block the runtime.
-    let parsed = tokio::task::spawn_blocking(move || alerts::reports(&body, &key)).await;
+    // The reports take the place of the body, so its memory stays reserved until they are posted.
+    let declared_bytes = body.size_hint().exact();
+    let _memory = share.reserve_body(declared_bytes, ALERTS_BYTES_MAX).await?;
+    let body = read_body(body, ALERTS_BYTES_MAX, "send fewer alerts at once").await?;
+    let batches = share.run(move || alerts::reports(&body, &key).map(alerts::batches)).await??;
 
-    let posted = async {
-        let parsed = parsed.map_err(|_join_error| not_responding())?;
-        let reports = parsed?;
-        for batch in alerts::batches(reports) {
-            session.call_feature(Mid::default(), &PostAlerts::new(secret.clone(), batch)).await?;
-        }
-        // The ping is answered once the linked servers have the alerts.
-        session.call(|request| session::Request::Ping(Plain { request })).await?;
-        Ok(())
-    };
-
-    posted.await.map_err(|error: HookError| match error.status {
-        // Alertmanager would give up after a 429, so it gets a 503 instead.
-        StatusCode::TOO_MANY_REQUESTS => Rejection::unavailable(&error.reason).into(),
-        _ => error,
-    })
+    for batch in batches {
+        session.call_feature(Mid::default(), &PostAlerts::new(secret.clone(), batch)).await?;
+    }
+    // The ping is answered once the linked servers have the alerts.
+    session.call(|request| session::Request::Ping(Plain { request })).await?;
+    Ok(())
 }
 
 /// Returns the value of the first of the [`DELIVERY_HEADERS`] that is present and not empty.

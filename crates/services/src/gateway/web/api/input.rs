@@ -19,6 +19,8 @@ use tokio::runtime::Handle;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::error::ApiError;
+use crate::gateway::web::budget::Budget;
+use crate::gateway::web::workers::{SMALL_BYTES_MAX, Share};
 
 /// The largest JSON body. It fits the longest message text, even if every byte is escaped.
 const JSON_BYTES_MAX: usize = 128 << 10;
@@ -76,6 +78,21 @@ impl RequestBody {
         }
     }
 
+    /// Reads a body of at most `max` bytes and passes it to `parse`, both within the sender's share.
+    pub(super) async fn parse_with<T>(
+        self,
+        max: usize,
+        share: &Share,
+        parse: impl FnOnce(&[u8]) -> T + Send,
+    ) -> Result<T, ApiError> {
+        let _memory = share.reserve_body(self.declared_len(), max).await?;
+        let bytes = self.read_all(max).await?;
+        if bytes.len() <= SMALL_BYTES_MAX {
+            return Ok(parse(&bytes));
+        }
+        Ok(share.run(|| parse(&bytes)).await?)
+    }
+
     /// Returns the next bytes, which must arrive before `deadline`, or `None` at the body's end.
     pub(super) async fn next(&mut self, deadline: Instant) -> Result<Option<Bytes>, ApiError> {
         let Some(body) = &mut self.0 else { return Ok(None) };
@@ -115,6 +132,7 @@ pub(super) trait Input: Sized + Send + 'static {
     fn read(
         headers: &HeaderMap,
         body: RequestBody,
+        share: Share,
     ) -> impl Future<Output = Result<Self, ApiError>> + Send;
 }
 
@@ -124,7 +142,7 @@ impl Input for () {
         None
     }
 
-    async fn read(_: &HeaderMap, _: RequestBody) -> Result<Self, ApiError> {
+    async fn read(_: &HeaderMap, _: RequestBody, _: Share) -> Result<Self, ApiError> {
         Ok(())
     }
 }
@@ -136,7 +154,7 @@ impl Input for RequestBody {
         Some(json!({"content": {"application/octet-stream": {"schema": schema}}}))
     }
 
-    async fn read(_: &HeaderMap, body: RequestBody) -> Result<Self, ApiError> {
+    async fn read(_: &HeaderMap, body: RequestBody, _: Share) -> Result<Self, ApiError> {
         Ok(body)
     }
 }
@@ -150,7 +168,7 @@ impl<T: DeserializeOwned + JsonSchema + Send + 'static> Input for Json<T> {
         Some(json!({"required": true, "content": {"application/json": {"schema": schema}}}))
     }
 
-    async fn read(headers: &HeaderMap, body: RequestBody) -> Result<Self, ApiError> {
+    async fn read(headers: &HeaderMap, body: RequestBody, share: Share) -> Result<Self, ApiError> {
         let media_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let media_type = media_type.and_then(|value| value.split(';').next()).unwrap_or_default();
         if !media_type.trim().eq_ignore_ascii_case("application/json") {
@@ -158,11 +176,18 @@ impl<T: DeserializeOwned + JsonSchema + Send + 'static> Input for Json<T> {
             return Err(ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "not-json", reason));
         }
 
-        let bytes = body.read_all(JSON_BYTES_MAX).await?;
-        // Parse an object first, because serde would also read a struct from an array of its
-        // fields.
-        let object = serde_json::from_slice::<Map<String, Value>>(&bytes);
-        let parsed = object.and_then(|object| serde_json::from_value(object.into()));
-        parsed.map(Self).map_err(|error| ApiError::invalid(format!("the body is invalid: {error}")))
+        body.parse_with(JSON_BYTES_MAX, &share, parse_object::<T>).await?.map(Self)
     }
+}
+
+/// Parses a JSON object into the struct `T`.
+fn parse_object<T: DeserializeOwned>(json: &[u8]) -> Result<T, ApiError> {
+    let invalid = |reason: String| ApiError::invalid(format!("the body is invalid: {reason}"));
+    let value = Budget::default().parse(json).map_err(|error| invalid(error.to_string()))?;
+
+    // Serde would also read a struct from an array of its fields.
+    if !value.is_object() {
+        return Err(invalid("expected a JSON object".into()));
+    }
+    serde_json::from_value(value).map_err(|error| invalid(error.to_string()))
 }

@@ -65,7 +65,8 @@ impl Route {
         let parse_and_handle = move |call: Call, body: RequestBody| -> ResponseFuture {
             Box::pin(async move {
                 let query = parse_query(call.head.uri.query().unwrap_or_default())?;
-                let input = I::read(&call.head.headers, body).await?;
+                let share = call.gateway.0.workers.share(&call.account().to_string());
+                let input = I::read(&call.head.headers, body, share).await?;
                 handler(call, query, input).await.map(O::into_response)
             })
         };

@@ -19,8 +19,10 @@
 //! - `socket`, `events`, `directory`: Socket Mode, in which an app receives events over a WebSocket
 //! - `interactions`, `actions`, `responses`, `request_url`: a user's commands, clicks and forms,
 //!   and the app's responses to them
+//! - `acknowledgement`: parsing the first of those responses
 //! - `links`, `tickets`: links, and the encrypted IDs with which an app opens and updates dialogs
 
+mod acknowledgement;
 mod actions;
 mod arguments;
 mod chat;
@@ -63,6 +65,7 @@ use super::{ApiError, PREFIX};
 use crate::gateway::web::assets::set_header;
 use crate::gateway::web::deadline::Deadline;
 use crate::gateway::web::files::StreamedResponse;
+use crate::gateway::web::workers::Share;
 use crate::gateway::web::{Exposure, WebGateway, origin};
 use arguments::Arguments;
 use conversations::Listing;
@@ -120,6 +123,12 @@ fn pause_after(error: &ApiError, until: Instant) -> Option<Duration> {
 }
 
 impl Client {
+    /// This app's share of the workers. The token must have been verified, or a stranger could get
+    /// any number of shares.
+    fn share(&self) -> Share {
+        self.gateway.0.workers.share(&self.token)
+    }
+
     /// Makes up the head of an HTTP request that carries this client's token. The code that opens
     /// sessions reads the token from such a head.
     fn head(&self) -> Result<Parts, SlackError> {
@@ -228,7 +237,12 @@ async fn call_method(mut client: Client, method: &str, head: &Parts, body: Reque
         return Ok(json!({}));
     }
 
-    let arguments = Arguments::read(head, body).await;
+    // The token may be in the body, so until that is parsed, the caller is known only by address.
+    let share = client.gateway.0.workers.share(&client.from.to_string());
+    let (arguments, _memory) = match Arguments::read(head, body, &share).await {
+        Ok((arguments, memory)) => (Ok(arguments), Some(memory)),
+        Err(error) => (Err(error), None),
+    };
     let token = header_token(head).or_else(|| arguments.as_ref().ok()?.text("token"));
     let Some(token) = token else {
         // The token may be among arguments that could not be read, so their error comes first.
@@ -241,11 +255,14 @@ async fn call_method(mut client: Client, method: &str, head: &Parts, body: Reque
     // The session is opened even if the arguments are malformed, because recording their error
     // needs it.
     let mut call = client.open().await?;
+    let share = client.share();
     let until = Instant::now() + RETRY_LIMIT;
     let outcome = match arguments {
         Err(error) => Err(error),
         Ok(arguments) => loop {
-            match dispatch(&client, &mut call, method, &arguments).await {
+            let handler = Box::pin(dispatch(&client, &mut call, method, &arguments));
+            let attempt = share.drive(handler).await;
+            match attempt {
                 // Only a rate limit is safe to retry: it is certain to have changed nothing.
                 Err(SlackError(error)) if error.status == StatusCode::TOO_MANY_REQUESTS => {
                     let Some(pause) = pause_after(&error, until) else {

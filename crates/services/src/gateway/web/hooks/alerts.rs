@@ -18,30 +18,78 @@ use chatty_core::types::alert::{
 use chatty_core::types::{summary, to_bytes};
 use serde_json::Value;
 
-use super::HookError;
 use super::payload::{self, invalid};
+use super::{HookError, check_budget};
+use crate::gateway::web::budget::{self, Excess, Split};
 
 /// The maximum encoded size of the reports in one request to the core.
 const BATCH_BYTES_MAX: usize = 48 << 10;
 /// The maximum length of a label's name, and of its value. [`LABELS_BYTES_MAX`] limits the total.
 const LABEL_TEXT_BYTES_MAX: usize = 200;
+/// The most JSON values in a group of alerts. The largest real group has about 200,000.
+const GROUP_VALUES_MAX: usize = 300_000;
+/// The most alerts in a group. Even Alertmanager's smallest ones fill a body before that.
+const GROUP_ALERTS_MAX: usize = 30_000;
 /// The keys under which a payload that is not Alertmanager's may have its text.
 const TEXT_KEYS: [&str; 6] = ["title", "summary", "message", "msg", "description", "body"];
 
 /// Parses a request's body. `request_key` identifies the alert if the body is not Alertmanager's.
 /// It should be the same for each attempt to send one request.
 pub(super) fn reports(body: &[u8], request_key: &[u8]) -> Result<Vec<Report>, HookError> {
-    let payload = payload::parse(&String::from_utf8_lossy(body))?;
+    let body = String::from_utf8_lossy(body);
+    if let Err(excess) = check_budget(&body) {
+        return large_group_reports(&body, excess);
+    }
+
+    let payload = payload::parse(&body)?;
     let alerts = payload["alerts"].as_array().map_or(&[][..], Vec::as_slice);
     if !is_from_alertmanager(&payload, alerts) {
         return Ok(vec![generic_report(&payload, request_key)?]);
     }
     if let Some(position) = alerts.iter().position(|alert| !alert.is_object()) {
-        return Err(invalid(format!("alerts[{position}] is not an object; nothing was posted")));
+        return Err(not_an_object(position));
     }
 
-    let mut reports = deduplicate(alerts.iter().map(|alert| alertmanager_report(alert, &payload)));
-    reports.extend(truncation_report(&payload));
+    let reports = alerts.iter().map(|alert| alertmanager_report(alert, &payload)).collect();
+    complete_group(reports, &payload)
+}
+
+/// Parses a body that exceeds the budget for one document. Only a group of alerts may do so, because
+/// it can be parsed one alert at a time.
+fn large_group_reports(body: &str, excess: Excess) -> Result<Vec<Report>, HookError> {
+    let Some(Split { rest, items }) = budget::split(body, "alerts", GROUP_VALUES_MAX)? else {
+        return Err(excess.into());
+    };
+    check_budget(&rest)?;
+    let payload = payload::parse(&rest)?;
+
+    let mut reports = Vec::new();
+    for (position, item) in items.into_iter().enumerate() {
+        if !item.starts_with('{') {
+            return Err(not_an_object(position));
+        }
+        check_budget(item)?;
+        let alert = payload::parse(item)?;
+        // Alerts without labels are no real group, and their reports are much larger than they are.
+        if !alert["labels"].is_object() {
+            return Err(excess.into());
+        }
+        reports.push(alertmanager_report(&alert, &payload));
+        if reports.len() > GROUP_ALERTS_MAX {
+            return Err(invalid(format!("send at most {GROUP_ALERTS_MAX} alerts at once")));
+        }
+    }
+    complete_group(reports, &payload)
+}
+
+fn not_an_object(position: usize) -> HookError {
+    invalid(format!("alerts[{position}] is not an object; nothing was posted"))
+}
+
+/// Turns the reports of a payload's alerts into those to post.
+fn complete_group(reports: Vec<Report>, payload: &Value) -> Result<Vec<Report>, HookError> {
+    let mut reports = deduplicate(reports.into_iter());
+    reports.extend(truncation_report(payload));
     if reports.is_empty() {
         return Err(invalid(r#""alerts" must be a list with at least one alert"#));
     }
@@ -121,14 +169,33 @@ fn shorten(mut text: String, bytes_max: usize) -> String {
 /// Replaces each run of whitespace and control characters with a space, and limits the length.
 fn one_line(text: &str, bytes_max: usize) -> String {
     let is_space = |character: char| character.is_whitespace() || character.is_control();
-    let words: Vec<_> = text.split(is_space).filter(|word| !word.is_empty()).collect();
-    shorten(words.join(" "), bytes_max)
+    let words = text.split(is_space).filter(|word| !word.is_empty());
+    join_within(words, ' ', bytes_max)
 }
 
 /// Cleans up each line of a description, and limits its total length.
 fn clean_description(text: &str) -> String {
-    let lines: Vec<_> = text.trim().lines().map(|line| one_line(line, usize::MAX)).collect();
-    shorten(lines.join("\n"), DESCRIPTION_BYTES_MAX)
+    let lines = text.trim().lines().map(|line| one_line(line, usize::MAX));
+    join_within(lines, '\n', DESCRIPTION_BYTES_MAX)
+}
+
+/// Joins parts and shortens the result, without collecting those that would be cut off.
+fn join_within(
+    parts: impl Iterator<Item = impl AsRef<str>>,
+    separator: char,
+    bytes_max: usize,
+) -> String {
+    let mut joined = String::new();
+    for (position, part) in parts.enumerate() {
+        if joined.len() > bytes_max {
+            break;
+        }
+        if position > 0 {
+            joined.push(separator);
+        }
+        joined.push_str(part.as_ref());
+    }
+    shorten(joined, bytes_max)
 }
 
 /// Converts any JSON value to text. A missing or null value gives an empty text.
@@ -256,7 +323,7 @@ fn generic_report(payload: &Value, request_key: &[u8]) -> Result<Report, HookErr
     let (title, description) = match lines.next() {
         // A first line that is too long for a title is kept whole in the description.
         Some(first) if first.len() > TITLE_BYTES_MAX => (first, text.clone()),
-        Some(first) => (first, lines.collect::<Vec<_>>().join("\n")),
+        Some(first) => (first, lines.take(DESCRIPTION_BYTES_MAX).collect::<Vec<_>>().join("\n")),
         // The payload has no text under any known key, so show its JSON.
         None => ("Alert", payload.to_string()),
     };
@@ -302,6 +369,20 @@ mod tests {
         assert_eq!(labels, ["severity=critical", "alertname=DiskFull", "host=db2"]);
         assert!(resolved.is_resolved() && resolved.fingerprint != firing.fingerprint);
         assert!(left_out.title.contains('7') && left_out.started_ms.is_none());
+    }
+
+    #[test]
+    fn a_group_beyond_the_budget_of_one_document_gives_the_same_reports() {
+        let group = |count: usize| {
+            let alerts = (0..count).map(|host| json!({ "labels": { "host": host, "job": "],{" } }));
+            json!({ "alerts": Vec::from_iter(alerts), "status": "resolved" })
+        };
+        let large = group(15_000);
+        assert!(check_budget(&large.to_string()).is_err());
+
+        let reports = reports_of(&large);
+        assert_eq!(reports.len(), 15_000);
+        assert_eq!(to_bytes(&reports[..3].to_vec()), to_bytes(&reports_of(&group(3))));
     }
 
     #[test]

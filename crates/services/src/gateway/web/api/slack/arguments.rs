@@ -10,6 +10,8 @@ use serde_json::{Map, Value};
 
 use super::super::input::RequestBody;
 use super::SlackError;
+use crate::gateway::web::budget::{Budget, Excess, JsonError};
+use crate::gateway::web::workers::{Permit, Share};
 
 /// The size limit of a body. It fits a message with 50 full blocks, which is Slack's limit, encoded
 /// as a form.
@@ -24,33 +26,53 @@ const ARRAY_ARGUMENTS: [(&str, &str); 4] = [
     ("attachments", "invalid_attachments"),
     ("files", "invalid_arguments"),
 ];
+/// The arguments that are objects, which a form has as JSON text.
+const OBJECT_ARGUMENTS: [&str; 1] = ["view"];
+/// The arguments that can be lists with commas.
+const LIST_ARGUMENTS: [&str; 3] = ["channels", "types", "users"];
 
 /// The arguments of a call, as a JSON object.
 pub(super) struct Arguments(pub(super) Value);
 
 impl Arguments {
-    /// Reads a request's body, and combines it with the query.
-    pub(super) async fn read(head: &Parts, body: RequestBody) -> Result<Self, SlackError> {
-        let body = body.read_all(BODY_BYTES_MAX).await?;
-        Self::parse(head.uri.query().unwrap_or_default(), &body)
+    /// Reads a request's body, and combines it with the query. The permit accounts for the memory of
+    /// the arguments, so keep it as long as them.
+    pub(super) async fn read(
+        head: &Parts,
+        body: RequestBody,
+        share: &Share,
+    ) -> Result<(Self, Permit), SlackError> {
+        let query = head.uri.query().unwrap_or_default();
+        let parse = |body: &[u8]| -> Result<(Self, Permit), SlackError> {
+            let mut budget = Budget::default();
+            let arguments = Self::parse(query, body, &mut budget)?;
+            Ok((arguments, share.reserve_document(budget.memory_bytes())?))
+        };
+        body.parse_with(BODY_BYTES_MAX, share, parse).await?
     }
 
     /// Combines a query and a body. If both have an argument, the body's value wins.
-    pub(super) fn parse(query: &str, body: &[u8]) -> Result<Self, SlackError> {
+    fn parse(query: &str, body: &[u8], budget: &mut Budget) -> Result<Self, SlackError> {
         let mut fields = Map::new();
-        add_form_fields(&mut fields, query.as_bytes());
+        add_form_fields(&mut fields, query.as_bytes(), budget)?;
 
         // Senders set `Content-Type` carelessly, so the first character decides whether the body is
         // JSON. An array counts too, so that it is reported as `invalid_json`.
         if let Some(b'{' | b'[') = body.trim_ascii_start().first() {
-            let object = serde_json::from_slice::<Map<String, Value>>(body)
-                .map_err(|error| SlackError::new("invalid_json", error.to_string()))?;
-            fields.extend(object);
+            match budget.parse(body) {
+                Ok(Value::Object(object)) => fields.extend(object),
+                Ok(_) => return Err(SlackError::new("invalid_json", "send a JSON object")),
+                Err(error) => return Err(SlackError::new("invalid_json", error.to_string())),
+            }
         } else {
-            add_form_fields(&mut fields, body);
+            add_form_fields(&mut fields, body, budget)?;
         }
 
-        decode_arrays(&mut fields)?;
+        decode_arrays(&mut fields, budget)?;
+        decode_objects(&mut fields, budget)?;
+        for list in LIST_ARGUMENTS.iter().filter_map(|name| fields.get(*name)?.as_str()) {
+            budget.charge(list.split(',').count(), 0)?;
+        }
         Ok(Self(fields.into()))
     }
 
@@ -67,7 +89,7 @@ impl Arguments {
     /// The argument as a JSON object, which a form has as JSON text. Anything else is an error.
     pub(super) fn object(&self, name: &str) -> Result<Value, SlackError> {
         let value = match &self.0[name] {
-            Value::String(json) => serde_json::from_str(json).unwrap_or_default(),
+            Value::String(json) => Budget::default().parse(json.as_bytes()).unwrap_or_default(),
             value => value.clone(),
         };
         if !value.is_object() {
@@ -111,16 +133,43 @@ impl Arguments {
     }
 }
 
+impl From<Excess> for SlackError {
+    fn from(excess: Excess) -> Self {
+        Self::invalid(excess.to_string())
+    }
+}
+
 /// Adds the fields of a URL-encoded form, as strings.
-fn add_form_fields(fields: &mut Map<String, Value>, form: &[u8]) {
+fn add_form_fields(
+    fields: &mut Map<String, Value>,
+    form: &[u8],
+    budget: &mut Budget,
+) -> Result<(), Excess> {
+    budget.charge_form(form)?;
     for (name, value) in form_urlencoded::parse(form) {
         fields.insert(name.into_owned(), Value::String(value.into_owned()));
     }
+    Ok(())
+}
+
+/// Decodes the [`OBJECT_ARGUMENTS`] that were sent as text. A malformed one is left for the method
+/// to refuse.
+fn decode_objects(fields: &mut Map<String, Value>, budget: &mut Budget) -> Result<(), Excess> {
+    for name in OBJECT_ARGUMENTS {
+        let Some(value) = fields.get_mut(name) else { continue };
+        let Some(json) = value.as_str() else { continue };
+        match budget.parse(json.as_bytes()) {
+            Ok(object @ Value::Object(_)) => *value = object,
+            Err(JsonError::Excess(excess)) => return Err(excess),
+            _ => {}
+        }
+    }
+    Ok(())
 }
 
 /// Decodes the [`ARRAY_ARGUMENTS`] that were sent as text, and checks that each is an array or
 /// `null`.
-fn decode_arrays(fields: &mut Map<String, Value>) -> Result<(), SlackError> {
+fn decode_arrays(fields: &mut Map<String, Value>, budget: &mut Budget) -> Result<(), SlackError> {
     for (name, code) in ARRAY_ARGUMENTS {
         let Some(value) = fields.get_mut(name) else { continue };
         let not_an_array = || SlackError::new(code, format!("`{name}` must be a JSON array"));
@@ -128,7 +177,10 @@ fn decode_arrays(fields: &mut Map<String, Value>) -> Result<(), SlackError> {
             *value = if json.is_empty() {
                 Value::Null
             } else {
-                serde_json::from_str::<Value>(json).map_err(|_| not_an_array())?
+                budget.parse(json.as_bytes()).map_err(|error| match error {
+                    JsonError::Excess(excess) => SlackError::new(code, excess.to_string()),
+                    JsonError::Malformed(_) => not_an_array(),
+                })?
             };
         }
 

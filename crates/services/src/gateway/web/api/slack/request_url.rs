@@ -21,9 +21,10 @@ use hyper::body::Incoming;
 use hyper::header::{CONTENT_TYPE, HOST};
 use hyper::{Request, Response, Uri};
 use ring::hmac;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::{Client, Outcome, SlackError, interactions, note_refusal, responses};
+use super::acknowledgement::Acknowledgement;
+use super::{Client, SlackError, interactions, note_refusal};
 use crate::gateway::web::WebGateway;
 use crate::gateway::web::deadline::Deadline;
 use crate::push::addresses;
@@ -57,9 +58,7 @@ impl WebGateway {
                 .await
                 .unwrap_or_else(|_| Err(SlackError::new("operation_timeout", "")));
             match outcome {
-                Ok(response) => {
-                    responses::acknowledge(&client, &request.interaction, response).await
-                }
+                Ok(acknowledgement) => acknowledgement.handle(&client, &request.interaction).await,
                 Err(error) => {
                     let mut call = client.open().await?;
                     note_refusal(&mut call, "request URL", Err(error)).await?;
@@ -92,7 +91,7 @@ fn delivery_error(error: impl ToString) -> SlackError {
 }
 
 /// Posts the interaction, and returns the app's response.
-async fn send(client: &Client, request: &AppRequest) -> Outcome {
+async fn send(client: &Client, request: &AppRequest) -> Result<Acknowledgement, SlackError> {
     let url: Uri = request.url.parse().map_err(delivery_error)?;
     let addresses = allowed_addresses(&url, &request.private_hosts).await?;
     let body = encode_form(&interactions::payload(client, &request.interaction).await?);
@@ -149,9 +148,8 @@ fn signed_post(url: &Uri, secret: &str, body: String) -> Result<Request<Full<Byt
         .map_err(delivery_error)
 }
 
-/// Reads the JSON object in a successful response's body. Any other body counts as the text of a
-/// message.
-async fn read_response(response: Response<Incoming>) -> Outcome {
+/// Reads the body of a successful response.
+async fn read_response(response: Response<Incoming>) -> Result<Acknowledgement, SlackError> {
     if !response.status().is_success() {
         return Err(SlackError::new("dispatch_failed", response.status().to_string()));
     }
@@ -161,6 +159,5 @@ async fn read_response(response: Response<Incoming>) -> Outcome {
         .await
         .map_err(delivery_error)?
         .to_bytes();
-    let json = serde_json::from_slice(&body).ok().filter(Value::is_object);
-    Ok(json.unwrap_or_else(|| json!({ "text": String::from_utf8_lossy(&body) })))
+    Ok(Acknowledgement::Body(body.into()))
 }

@@ -180,9 +180,9 @@ pub(super) async fn respond_at_url(
     body: RequestBody,
     target: ResponseTarget,
 ) -> Outcome {
-    let arguments = Arguments::read(head, body).await?;
+    let (arguments, _memory) = Arguments::read(head, body, &client.share()).await?;
     let mut call = client.open().await?;
-    let outcome = respond(&mut call, target, &arguments).await;
+    let outcome = client.share().drive(Box::pin(respond(&mut call, target, &arguments))).await;
     note_refusal(&mut call, "response_url", outcome).await
 }
 

@@ -33,8 +33,9 @@ use tokio_tungstenite::tungstenite::Message;
 use super::super::call::{attach, inspect};
 use super::super::cursor::{Cursor, LastEventId};
 use super::directory::{Announcement, Directory};
+use super::acknowledgement::{self, Acknowledgement};
 use super::ids::{self, encode};
-use super::{Client, SlackError, events, interactions, responses};
+use super::{Client, SlackError, events, interactions};
 use crate::gateway::web::files::{StreamedResponse, streamed};
 use crate::gateway::web::{upgrade, websocket};
 
@@ -396,13 +397,12 @@ impl<'a> ActiveSocket<'a> {
     /// Handles the app's acknowledgement of an interaction, in a new task. The acknowledgement of
     /// an event is ignored.
     fn on_acknowledgement(&mut self, text: &str) {
-        let mut acknowledgement: Value = serde_json::from_str(text).unwrap_or_default();
-        let Some(envelope_id) = acknowledgement["envelope_id"].as_str() else { return };
-        let Some(interaction) = self.unacknowledged.remove(envelope_id) else { return };
+        let Some(envelope_id) = acknowledgement::envelope_id(text) else { return };
+        let Some(interaction) = self.unacknowledged.remove(envelope_id.as_str()) else { return };
 
         let client = self.client.clone();
-        let response = acknowledgement["payload"].take();
-        tokio::spawn(async move { responses::acknowledge(&client, &interaction, response).await });
+        let acknowledgement = Acknowledgement::Envelope(text.to_owned());
+        tokio::spawn(async move { acknowledgement.handle(&client, &interaction).await });
     }
 
     /// Sends a payload in an envelope, and returns the envelope's ID.
