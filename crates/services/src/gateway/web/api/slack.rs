@@ -229,8 +229,7 @@ fn header_token(head: &Parts) -> Option<String> {
 }
 
 /// Authenticates the caller, runs a method, and records the method's error for the administrators.
-/// A call that meets a rate limit is repeated for up to [`RETRY_LIMIT`], and then fails without
-/// being recorded.
+/// A call that meets a rate limit is repeated for up to [`RETRY_LIMIT`].
 async fn call_method(mut client: Client, method: &str, head: &Parts, body: RequestBody) -> Outcome {
     // This is the only method that needs no token.
     if method == "api.test" {
@@ -266,7 +265,7 @@ async fn call_method(mut client: Client, method: &str, head: &Parts, body: Reque
                 // Only a rate limit is safe to retry: it is certain to have changed nothing.
                 Err(SlackError(error)) if error.status == StatusCode::TOO_MANY_REQUESTS => {
                     let Some(pause) = pause_after(&error, until) else {
-                        return Err(SlackError(error));
+                        break Err(SlackError(error));
                     };
                     sleep(pause).await;
                 }
@@ -289,7 +288,16 @@ async fn note_refusal(call: &mut Call, operation: &str, outcome: Outcome) -> Out
     };
     if let Some(code) = code {
         let operation: String = operation.chars().take(NOTED_CHARS_MAX).collect();
-        _ = call.feature(NoteAppRefusal::new(format!("{operation}: {code}"))).await;
+        let note = format!("{operation}: {code}");
+        let noted = call.feature(NoteAppRefusal::new(note.clone())).await;
+
+        // The rate limit that has refused a call can also refuse the note about it.
+        if let Err(rejection) = noted
+            && let Some(pause) = pause_after(&rejection.into(), Instant::now() + RETRY_LIMIT)
+        {
+            sleep(pause).await;
+            _ = call.feature(NoteAppRefusal::new(note)).await;
+        }
     }
     outcome
 }
