@@ -95,4 +95,6 @@ fn is_within(part: &str, whole: &str) -> bool {
 }
 
 #[cfg(test)]
+mod growth_tests;
+#[cfg(test)]
 mod tests;
