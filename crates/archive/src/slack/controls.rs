@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 
-use chatty_protocol::types::layout::{Choice, Control, ControlKind as Kind};
+use chatty_protocol::types::layout::{Choice, Control, ControlKind as Kind, VALUES_MAX};
 use serde_json::Value;
 
 use super::blocks::{Drawing, InvalidBlocks, require};
@@ -19,6 +19,8 @@ use super::{first_text, list, text};
 /// The most options that a control can have. Slack allows 100 groups of 100, but that many wouldn't
 /// fit.
 const OPTIONS_MAX: usize = 1000;
+/// The most characters of a group's label that each of its options repeats. Slack allows 75.
+const GROUP_LABEL_CHARS_MAX: usize = 150;
 /// The fields in which an element can have its initial values. Each type of element uses its own.
 const INITIAL_KEYS: [&str; 12] = [
     "initial_option",
@@ -106,21 +108,23 @@ fn label_without_marks(value: &Value) -> String {
 fn choices(element: &Value) -> Vec<Choice> {
     let mut choices = Vec::new();
     for option in list(element, "options") {
-        choices.push(choice(option, &option["description"]));
+        choices.push(choice(option, label_without_marks(&option["description"])));
     }
     for group in list(element, "option_groups") {
+        let label: String =
+            label_without_marks(&group["label"]).chars().take(GROUP_LABEL_CHARS_MAX).collect();
         for option in list(group, "options") {
-            choices.push(choice(option, &group["label"]));
+            choices.push(choice(option, label.clone()));
         }
     }
     choices
 }
 
-fn choice(option: &Value, description: &Value) -> Choice {
+fn choice(option: &Value, description: String) -> Choice {
     Choice {
         label: label_without_marks(&option["text"]),
         value: scalar_text(&option["value"]).unwrap_or_default(),
-        description: label_without_marks(description),
+        description,
         url: safe_url(option),
     }
 }
@@ -256,7 +260,7 @@ impl Drawing<'_> {
             None => std::slice::from_ref(value),
         });
 
-        for value in values {
+        for value in values.take(VALUES_MAX) {
             // A value is a string or a number, an option with its `value`, or else rich text.
             let scalar = scalar_text(value).or_else(|| scalar_text(&value["value"]));
             let mut initial = match scalar {
@@ -272,10 +276,9 @@ impl Drawing<'_> {
                 control.choices.push(Choice { label, value: id.clone(), ..Choice::default() });
             }
 
-            // `allows` checks the whole list, including its length, so the value is added first.
-            control.initial.push(initial);
-            if !control.allows(&control.initial) {
-                control.initial.pop();
+            let has_space = control.kind.takes_several() || control.initial.is_empty();
+            if has_space && control.allows(std::slice::from_ref(&initial)) {
+                control.initial.push(initial);
             }
         }
     }

@@ -14,6 +14,8 @@ use emojis::Emoji;
 
 /// The longest name of an emoji, in bytes.
 const NAME_BYTES_MAX: usize = 100;
+/// The most bytes in which an emoji's code points are written. The longest emoji needs about 60.
+const CODE_POINTS_BYTES_MAX: usize = 100;
 /// Separates an emoji's name from the numbers of its skin tones.
 const TONE_PREFIX: &str = "::skin-tone-";
 /// Slack's number for the first of [`SKIN_TONES`].
@@ -109,6 +111,9 @@ fn flag(name: &str) -> Option<String> {
 
 /// The emoji for code points such as `1f44d-1f3fc`, which Slack's editor writes beside its name.
 pub(super) fn by_code_points(hex: &str) -> Option<String> {
+    if hex.len() > CODE_POINTS_BYTES_MAX {
+        return None;
+    }
     hex.split('-').map(|point| char::from_u32(u32::from_str_radix(point, 16).ok()?)).collect()
 }
 

@@ -354,14 +354,19 @@ impl Converter<'_> {
         let rows =
             rows.iter().map(|row| row.as_array().map_or(std::slice::from_ref(row), Vec::as_slice));
         let longest_row = rows.clone().map(<[Value]>::len).max().unwrap_or(0);
-        let padded_width = longest_row.min(PADDED_COLUMNS_MAX);
+
+        // A table inside a cell ends up on one line, where padding would only multiply the work.
+        let is_nested = std::mem::replace(&mut self.is_in_table, true);
+        let padded_width = if is_nested { 0 } else { longest_row.min(PADDED_COLUMNS_MAX) };
 
         let lines = rows.map(|row| {
             let mut cells: Vec<String> = row.iter().map(|cell| self.table_cell(cell)).collect();
             cells.resize(padded_width.max(row.len()), String::new());
             cells.join(" | ")
         });
-        join(lines, "\n")
+        let table = join(lines, "\n");
+        self.is_in_table = is_nested;
+        table
     }
 
     /// Converts a table's cell to a text that neither ends its row nor starts another cell.

@@ -41,6 +41,8 @@ pub(super) struct Converter<'a> {
     /// The names that the message's rich text (see `rich_text.rs`) declares to be emoji. The value
     /// is the emoji's characters, if the rich text gives them.
     pub(super) declared_emoji: BTreeMap<String, Option<String>>,
+    /// Whether a table's cell is being converted.
+    pub(super) is_in_table: bool,
 }
 
 /// A piece of markup, such as a link or an emoji, that was found at the start of a text.
@@ -67,6 +69,7 @@ impl<'a> Converter<'a> {
             mentions: Vec::new(),
             notes: BTreeSet::new(),
             declared_emoji: BTreeMap::new(),
+            is_in_table: false,
         }
     }
 

@@ -8,7 +8,11 @@
 //!
 //! The text is read from left to right. Where a character can start some markup, the function for
 //! that markup gets the rest of the text. It returns a [`Token`], or `None` if the markup isn't
-//! there after all, in which case the character is ordinary text.
+//! there after all, in which case the character is ordinary text. To keep the work linear, no such
+//! function searches beyond the next place where it would be called again.
+
+/// The most characters after an `@` that are tried as a name. A nickname is much shorter.
+const NAME_CHARS_MAX: usize = 64;
 
 /// A piece of Markdown that was found at the start of a text.
 struct Token {
@@ -60,14 +64,15 @@ fn code(text: &str) -> Option<Token> {
 
 /// Converts `[label](url)` to `<url|label>`.
 fn link(text: &str) -> Option<Token> {
-    let (label, rest) = text.strip_prefix('[')?.split_once(']')?;
-    if label.contains('\n') {
-        return None;
-    }
+    let after_bracket = text.strip_prefix('[')?;
+    let (label, rest) = after_bracket.split_at(after_bracket.find(['[', ']', '\n'])?);
+    let rest = rest.strip_prefix("](")?;
 
-    let (url, _) = rest.strip_prefix('(')?.split_once(')')?;
-    let is_url = url.contains("://") && !url.contains([' ', '\n', '|']);
-    if !is_url {
+    let (url_end, terminator) = rest
+        .char_indices()
+        .find(|&(at, c)| matches!(c, ')' | ' ' | '\n' | '|') || rest[at..].starts_with("]("))?;
+    let url = &rest[..url_end];
+    if terminator != ')' || !url.contains("://") {
         return None;
     }
 
@@ -77,17 +82,31 @@ fn link(text: &str) -> Option<Token> {
 
 /// Puts a web address in angle brackets. Punctuation at its end stays outside them.
 fn bare_url(text: &str) -> Option<Token> {
-    let word = text.split(|c: char| c.is_whitespace() || matches!(c, '<' | '>' | '|')).next()?;
-    let url = word.trim_end_matches(['.', ',', ';', ':', '!', '?', ')', '*']);
-    if !url.starts_with("https://") && !url.starts_with("http://") {
+    if !text.starts_with("https://") && !text.starts_with("http://") {
         return None;
     }
+
+    let word = text.split(|c: char| c.is_whitespace() || matches!(c, '<' | '>' | '|')).next()?;
+    let url = word.trim_end_matches(['.', ',', ';', ':', '!', '?', ')', '*']);
     Some(Token { converted: format!("<{}>", escape(url)), length: url.len() })
+}
+
+/// The start of a text that could be a name. It ends at a space, or where another mention starts.
+fn longest_name(text: &str) -> &str {
+    let mut end = 0;
+    for c in text.chars().take(NAME_CHARS_MAX) {
+        let starts_mention = c == '@' && !text[..end].ends_with(char::is_alphanumeric);
+        if c.is_whitespace() || starts_mention {
+            break;
+        }
+        end += c.len_utf8();
+    }
+    &text[..end]
 }
 
 /// Converts a user's `@name` to `<@ID>`, and `@channel` or `@here` to `<!channel>` or `<!here>`.
 fn mention(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> Option<Token> {
-    let mut name = text.strip_prefix('@')?.split(char::is_whitespace).next()?;
+    let mut name = longest_name(text.strip_prefix('@')?);
     // Punctuation may follow a name or be part of it, so try the longest candidate first. For
     // `@ann's,` the candidates are `ann's,` then `ann's` and then `ann`.
     loop {
@@ -110,9 +129,8 @@ fn emphasis(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> Option<Toke
     let (mark, slack_mark) = [("**", '*'), ("~~", '~'), ("*", '_')]
         .into_iter()
         .find(|(mark, _)| text.starts_with(mark))?;
-    let rest_of_line = text[mark.len()..].lines().next()?;
-    let (inside, _) = rest_of_line.split_once(mark)?;
-    if inside.is_empty() || inside.trim() != inside {
+    let (inside, _) = text[mark.len()..].split_once(mark)?;
+    if inside.is_empty() || inside.contains('\n') || inside.trim() != inside {
         return None;
     }
 

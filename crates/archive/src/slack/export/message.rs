@@ -20,6 +20,10 @@ use crate::slack::layout::join;
 use crate::slack::mrkdwn::Converter;
 use crate::slack::{files, first_text, is_within, list, text};
 
+/// The most files of one message whose captions and comments are imported. Each is compared with the
+/// message's whole text. Slack allows 10 files.
+const DESCRIBED_FILES_MAX: usize = 100;
+
 /// The user or integration that sent a message.
 struct Author {
     id: String,
@@ -86,6 +90,10 @@ impl Workspace {
             }
         }
 
+        if message.files.len() > DESCRIBED_FILES_MAX {
+            notes.push("captions left out, because the message has too many files");
+        }
+
         message.mentions = converter.mentions;
         notes.extend(converter.notes);
         Ok(message)
@@ -96,8 +104,11 @@ impl Workspace {
     fn add_file(&self, day_file: &str, file: &Value, message: &mut Message) {
         let id = text(file, "id");
         let name = files::file_name(file);
-        let caption = files::caption(file, &message.text);
-        message.text = join([std::mem::take(&mut message.text), caption], "\n");
+        let is_described = message.files.len() < DESCRIBED_FILES_MAX;
+        if is_described {
+            let caption = files::caption(file, &message.text);
+            message.text = join([std::mem::take(&mut message.text), caption], "\n");
+        }
         message.pinned |= self.is_pinned(&message.room, id, file);
 
         // Slack has no bytes of another service's document, or of a deleted file.
@@ -108,7 +119,7 @@ impl Workspace {
 
         let permalink = text(file, "permalink");
         let is_linked_in_text =
-            is_hosted && !permalink.is_empty() && message.text.contains(permalink);
+            is_described && is_hosted && !permalink.is_empty() && message.text.contains(permalink);
 
         // If the file's bytes are missing, the import appends this text to the message, unless the
         // message contains it already. So the permalink alone adds nothing.
@@ -180,7 +191,8 @@ fn shared_files(entry: &Value) -> impl Iterator<Item = &Value> {
 /// A message's text in Markdown, followed by any comments on its files that the text lacks.
 fn body(entry: &Value, converter: &mut Converter<'_>) -> String {
     let mut body = converter.message(entry);
-    let first_comments = shared_files(entry).map(|file| &file["initial_comment"]);
+    let first_comments =
+        shared_files(entry).take(DESCRIBED_FILES_MAX).map(|file| &file["initial_comment"]);
     for comment in first_comments.chain([&entry["comment"]]) {
         let comment_text = text(comment, "comment");
         if !is_within(comment_text, text(entry, "text")) {

@@ -310,7 +310,7 @@ fn buttons_in(payload: &Value) -> Vec<Button> {
         let elements = array_items(block, "elements").chain([&block["accessory"]]);
         for element in elements.filter(|element| is_action_button(element)) {
             let mut button = button_of(element);
-            button.block_id = text_of(&block["block_id"]);
+            button.block_id = shared_id(&block["block_id"], buttons.len());
             button.action_id = text_of(&element["action_id"]);
             buttons.push(button);
         }
@@ -319,13 +319,20 @@ fn buttons_in(payload: &Value) -> Vec<Button> {
     for attachment in array_items(payload, "attachments") {
         for action in array_items(attachment, "actions").filter(|action| is_action_button(action)) {
             let mut button = button_of(action);
-            button.block_id = text_of(&attachment["callback_id"]);
+            button.block_id = shared_id(&attachment["callback_id"], buttons.len());
             button.action_id = text_of(&action["name"]);
             button.is_legacy = true;
             buttons.push(button);
         }
     }
     buttons
+}
+
+/// Copies the ID of a block for the message's button at `index`. Many buttons can share a long ID,
+/// so this copies only enough to tell whether they fit into a message.
+fn shared_id(id: &Value, index: usize) -> String {
+    let id = id.as_str().filter(|_| index < BUTTONS_MAX).unwrap_or_default();
+    id.chars().take(BUTTONS_BYTES_MAX).collect()
 }
 
 /// Whether an element is a button without a URL. A button with a URL becomes a link in the text
