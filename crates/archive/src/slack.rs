@@ -9,6 +9,7 @@
 //! - `to_mrkdwn.rs`: converts the other way
 //! - `layout.rs`: flattens blocks and attachments to text
 //! - `blocks.rs`, `controls.rs`: convert blocks and attachments to layouts that clients draw
+//! - `budget.rs`: limits the work of a conversion
 //! - `rich_text.rs`: converts the blocks that Slack's editor writes
 //! - `files.rs`: describes a message's files in text
 //! - `emoji.rs`: looks up Slack's names for emoji
@@ -17,6 +18,7 @@
 //! This file has the entry points for text and reactions, and small functions for reading JSON.
 
 mod blocks;
+mod budget;
 mod controls;
 pub(crate) mod emoji;
 pub(crate) mod export;
@@ -29,12 +31,14 @@ mod to_mrkdwn;
 use std::collections::BTreeMap;
 
 pub use blocks::{InvalidBlocks, Surface, assign_ids, draw, message_layout, pack, unpack};
+pub use budget::{OverBudget, check_budget};
 pub use controls::{Directory, plain_label};
 use serde_json::Value;
 pub use to_mrkdwn::to_mrkdwn;
 
 /// Flattens a message's `text`, `blocks` and `attachments` to chatty's Markdown. It ignores what it
 /// doesn't understand, so the result may be empty. The result may also be too long for a message.
+/// Of a payload that is [over budget](OverBudget), only the words are kept.
 pub fn payload_text(payload: &Value) -> String {
     mrkdwn::Converter::new(&mrkdwn::Names::default()).message(payload)
 }
@@ -94,6 +98,8 @@ fn is_within(part: &str, whole: &str) -> bool {
     part.is_empty() || lowercase_letters(whole).contains(&lowercase_letters(part))
 }
 
+#[cfg(test)]
+mod budget_tests;
 #[cfg(test)]
 mod growth_tests;
 #[cfg(test)]

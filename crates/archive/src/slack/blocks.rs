@@ -20,9 +20,10 @@ use chatty_protocol::types::layout::{Block, ControlKind, Layout, Part};
 use chatty_protocol::types::to_bytes;
 use serde_json::Value;
 
+use super::budget::{OverBudget, check_budget};
 use super::controls::{Directory, plain_label};
 use super::layout::{join, marked};
-use super::mrkdwn::Converter;
+use super::mrkdwn::{Converter, Names};
 use super::{converter_names, list, text};
 
 // These five limits are Slack's.
@@ -65,6 +66,12 @@ pub struct InvalidBlocks {
 impl InvalidBlocks {
     fn new(reason: &str, path: &str) -> Self {
         Self { reason: reason.into(), path: path.into() }
+    }
+}
+
+impl From<OverBudget> for InvalidBlocks {
+    fn from(excess: OverBudget) -> Self {
+        Self::new(&excess.to_string(), "/blocks")
     }
 }
 
@@ -137,40 +144,23 @@ pub fn assign_ids(payload: &mut Value) {
 /// that the payload refers to.
 ///
 /// # Errors
-/// The payload breaks one of Slack's rules. The error describes the first violation.
+/// The payload breaks one of Slack's rules, or is over budget. The error describes the first
+/// violation.
 pub fn draw(
     payload: &Value,
     surface: Surface,
     directory: &Directory,
 ) -> Result<Vec<Part>, InvalidBlocks> {
+    check_budget(payload)?;
     let names = converter_names(&directory.names);
-    let mut drawing = Drawing { converter: Converter::new(&names), directory, surface };
-    let root_path = "";
-    let mut blocks = drawing.blocks(payload, root_path)?;
+    let mut drawing = Drawing::new(&names, directory, surface);
+    let drawn = drawing.parts(payload);
+    drawing.converter.output.check()?;
 
-    let is_view = surface != Surface::Message;
-    if is_view {
-        let given_blocks = list(payload, "blocks");
-        let ids: BTreeSet<_> = given_blocks.iter().map(|block| text(block, "block_id")).collect();
-        require(ids.len() == given_blocks.len(), "block_id must be unique", "/blocks")?;
-        return Ok(vec![Part { bar: None, blocks }]);
+    let mut parts = drawn?;
+    if surface == Surface::Message {
+        parts.retain(|part| !part.blocks.is_empty());
     }
-
-    // A message's `text` is only shown if it has no blocks.
-    if blocks.is_empty() {
-        blocks.extend(paragraph(drawing.converter.main_text(payload)));
-    }
-
-    let mut parts = vec![Part { bar: None, blocks }];
-    let attachments = list(payload, "attachments");
-    require(attachments.len() <= ATTACHMENTS_MAX, "too many attachments", "/attachments")?;
-    for (index, attachment) in attachments.iter().enumerate() {
-        // A `pretext` is shown above its attachment, without the bar, so it is a part of its own.
-        let pretext = paragraph(drawing.converter.field(attachment, "pretext"));
-        parts.push(Part { bar: None, blocks: pretext.into_iter().collect() });
-        parts.push(drawing.attachment(attachment, &format!("/attachments/{index}"))?);
-    }
-    parts.retain(|part| !part.blocks.is_empty());
     Ok(parts)
 }
 
@@ -189,6 +179,10 @@ pub fn message_layout(
         return Ok(None);
     }
 
+    check_budget(payload)?;
+    let too_large = format!("with its text and buttons, it must fit into {TEXT_BYTES_MAX} bytes");
+    require(used_bytes < TEXT_BYTES_MAX, &too_large, "/blocks")?;
+
     // The source keeps only the fields that are drawn.
     let present_keys = ["text", "mrkdwn", "blocks", "attachments"]
         .into_iter()
@@ -196,8 +190,6 @@ pub fn message_layout(
     let mut source = Value::from_iter(present_keys.map(|key| (key, payload[key].clone())));
     assign_ids(&mut source);
 
-    let too_large = format!("with its text and buttons, it must fit into {TEXT_BYTES_MAX} bytes");
-    require(used_bytes < TEXT_BYTES_MAX, &too_large, "/blocks")?;
     let parts = draw(&source, Surface::Message, directory)?;
     let layout = Layout { parts, source: pack(&source).into() };
     require(used_bytes + to_bytes(&layout).len() <= TEXT_BYTES_MAX, &too_large, "/blocks")?;
@@ -238,7 +230,44 @@ pub(super) struct Drawing<'a> {
     surface: Surface,
 }
 
-impl Drawing<'_> {
+impl<'a> Drawing<'a> {
+    pub(super) const fn new(names: &'a Names, directory: &'a Directory, surface: Surface) -> Self {
+        Self { converter: Converter::new(names), directory, surface }
+    }
+
+    /// Draws a whole payload. The first part has its own blocks, and any part may be empty. The
+    /// caller checks the budgets.
+    pub(super) fn parts(&mut self, payload: &Value) -> Result<Vec<Part>, InvalidBlocks> {
+        let root_path = "";
+        let mut blocks = self.blocks(payload, root_path)?;
+
+        let is_view = self.surface != Surface::Message;
+        if is_view {
+            let given_blocks = list(payload, "blocks");
+            let ids: BTreeSet<_> =
+                given_blocks.iter().map(|block| text(block, "block_id")).collect();
+            require(ids.len() == given_blocks.len(), "block_id must be unique", "/blocks")?;
+            return Ok(vec![Part { bar: None, blocks }]);
+        }
+
+        // A message's `text` is only shown if it has no blocks.
+        if blocks.is_empty() {
+            blocks.extend(paragraph(self.converter.main_text(payload)));
+        }
+
+        let mut parts = vec![Part { bar: None, blocks }];
+        let attachments = list(payload, "attachments");
+        require(attachments.len() <= ATTACHMENTS_MAX, "too many attachments", "/attachments")?;
+        for (index, attachment) in attachments.iter().enumerate() {
+            // A `pretext` is shown above its attachment, without the bar, so it is a part of its
+            // own.
+            let pretext = paragraph(self.converter.field(attachment, "pretext"));
+            parts.push(Part { bar: None, blocks: pretext.into_iter().collect() });
+            parts.push(self.attachment(attachment, &format!("/attachments/{index}"))?);
+        }
+        Ok(parts)
+    }
+
     /// Draws the `blocks` of `parent`, which is the payload or one of its attachments.
     fn blocks(&mut self, parent: &Value, path: &str) -> Result<Vec<Block>, InvalidBlocks> {
         let blocks = list(parent, "blocks");
@@ -321,12 +350,16 @@ impl Drawing<'_> {
 
     /// Draws an attachment, except for its `pretext`, as a part with a coloured bar.
     fn attachment(&mut self, attachment: &Value, path: &str) -> Result<Part, InvalidBlocks> {
-        let Some(mut main_content) = attachment.as_object().cloned() else {
+        let Some(all_fields) = attachment.as_object() else {
             return Err(InvalidBlocks::new("must be an object", path));
         };
 
         // The author, the title, the text and the image are flattened to one paragraph.
-        main_content.retain(|key, _| !SEPARATE_KEYS.contains(&key.as_str()));
+        let main_content = all_fields
+            .iter()
+            .filter(|(key, _)| !SEPARATE_KEYS.contains(&key.as_str()))
+            .map(|(key, value)| (key.clone(), value.clone()))
+            .collect();
         let keeps_link_preview = true;
         let main_text = self.converter.attachment(&Value::Object(main_content), keeps_link_preview);
         let mut blocks: Vec<_> = paragraph(main_text).into_iter().collect();

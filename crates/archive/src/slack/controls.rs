@@ -162,6 +162,10 @@ impl Drawing<'_> {
     ) -> Result<Vec<Control>, InvalidBlocks> {
         let mut controls = Vec::new();
         for (index, element) in elements.iter().enumerate() {
+            // Each control gets a copy of the block's ID.
+            self.converter.output.spend(block_id.len());
+            self.converter.output.check()?;
+
             let path = format!("{path}/{index}");
             if element["type"] != "feedback_buttons" {
                 controls.push(self.control(element, block_id, path)?);

@@ -14,6 +14,7 @@
 
 use serde_json::Value;
 
+use super::budget::{OverBudget, PAYLOAD_KEYS, check_budget};
 use super::files::file_line;
 use super::mrkdwn::{Converter, link, quote};
 use super::rich_text::has_unclear_styles;
@@ -24,6 +25,10 @@ use crate::markdown::simplify;
 pub(super) const UNKNOWN_ELEMENT: &str = "block or element without text left out";
 /// The note for an interactive element.
 const CONTROL_LEFT_OUT: &str = "app's button, menu or input field left out";
+/// The note for a message that is over budget.
+const ONLY_WORDS: &str = "message's blocks reduced to their words, because they are too complex";
+/// The fields whose strings are kept of a message that is over budget.
+const WORD_KEYS: [&str; 5] = ["pretext", "title", "text", "value", "footer"];
 /// An element is interactive if its `type` ends with one of these suffixes.
 const CONTROL_SUFFIXES: [&str; 6] = ["button", "buttons", "select", "picker", "_input", "overflow"];
 /// The most options that Slack allows in a group of checkboxes.
@@ -110,9 +115,39 @@ fn title_line(title: &str, url: &str) -> String {
     }
 }
 
+/// The strings in the [`WORD_KEYS`] of a message, however deeply they are nested, one to a line.
+fn words_of(message: &Value) -> String {
+    let mut lines = vec![text(message, "text")];
+    let mut pending: Vec<&Value> = PAYLOAD_KEYS.iter().rev().map(|key| &message[*key]).collect();
+    while let Some(value) = pending.pop() {
+        lines.extend(WORD_KEYS.iter().filter_map(|key| value[*key].as_str()));
+        match value {
+            Value::Array(items) => pending.extend(items.iter().rev()),
+            Value::Object(fields) => pending.extend(fields.values().rev()),
+            _ => {}
+        }
+    }
+
+    // What a person types is both in `text` and in the blocks.
+    let nested = lines[1..].join("\n");
+    if is_within(&nested, lines[0]) { lines[0].to_owned() } else { lines.join("\n") }
+}
+
 impl Converter<'_> {
-    /// Converts a whole message: its `text` or `blocks`, and then its `attachments`.
+    /// Converts a whole message. If it is over budget, only its words are kept.
     pub(super) fn message(&mut self, message: &Value) -> String {
+        if let Ok(markdown) = self.message_within_budget(message) {
+            return markdown;
+        }
+
+        self.mentions.clear();
+        self.notes.insert(ONLY_WORDS);
+        self.mrkdwn(words_of(message).trim())
+    }
+
+    /// Converts a whole message: its `text` or `blocks`, and then its `attachments`.
+    pub(super) fn message_within_budget(&mut self, message: &Value) -> Result<String, OverBudget> {
+        check_budget(message)?;
         let body = self.body(message);
 
         // Link previews are left out, unless the message has no body and they are all that it says.
@@ -120,7 +155,9 @@ impl Converter<'_> {
         let attachments = list(message, "attachments")
             .iter()
             .map(|attachment| self.attachment(attachment, keeps_previews));
-        join([body].into_iter().chain(attachments), "\n")
+        let markdown = join([body].into_iter().chain(attachments), "\n");
+        self.output.check()?;
+        Ok(markdown)
     }
 
     /// Converts a message's `text` or its `blocks`, whichever conveys its content better.
@@ -242,15 +279,23 @@ impl Converter<'_> {
     }
 
     /// Converts a block, an element or any other JSON value. A string is read as mrkdwn, and each
-    /// item of an array starts a new line.
+    /// item of an array starts a new line. The result is empty once the output budget is spent.
     pub(super) fn element(&mut self, element: &Value) -> String {
-        match element {
+        if self.output.check().is_err() {
+            return String::new();
+        }
+
+        let markdown = match element {
             Value::String(mrkdwn) => self.mrkdwn(mrkdwn),
             Value::Number(_) | Value::Bool(_) => element.to_string(),
             Value::Null => String::new(),
             Value::Array(items) => join(items.iter().map(|item| self.element(item)), "\n"),
             Value::Object(_) => self.element_by_type(element),
-        }
+        };
+
+        // Dropping the result keeps the elements around this one from copying it again.
+        self.output.spend(markdown.len());
+        if self.output.check().is_ok() { markdown } else { String::new() }
     }
 
     /// Converts a block or an element according to its `type`.

@@ -15,6 +15,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::budget::OutputBudget;
 use super::emoji;
 
 /// Opens and closes a code block.
@@ -43,6 +44,7 @@ pub(super) struct Converter<'a> {
     pub(super) declared_emoji: BTreeMap<String, Option<String>>,
     /// Whether a table's cell is being converted.
     pub(super) is_in_table: bool,
+    pub(super) output: OutputBudget,
 }
 
 /// A piece of markup, such as a link or an emoji, that was found at the start of a text.
@@ -70,6 +72,7 @@ impl<'a> Converter<'a> {
             notes: BTreeSet::new(),
             declared_emoji: BTreeMap::new(),
             is_in_table: false,
+            output: OutputBudget::new(),
         }
     }
 
