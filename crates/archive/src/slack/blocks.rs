@@ -490,6 +490,16 @@ mod tests {
     }
 
     #[test]
+    fn dates_and_mentions_are_converted_in_labels() {
+        let label = json!({ "type": "mrkdwn", "text": "*Due* <!date^1^{date}|Jan 1> <@U1|ann>" });
+        let element = json!({ "type": "checkboxes", "options": [{ "text": label }], "confirm": { "text": label } });
+        let payload = json!({ "blocks": [{ "type": "actions", "elements": [element] }] });
+        let layout =
+            Layout { parts: drawn(payload, Surface::Message).unwrap(), ..Layout::default() };
+        assert_eq!(layout.control_labels(), ["Due Jan 1 @ann"; 2]);
+    }
+
+    #[test]
     fn errors_point_at_the_block() {
         let input = json!({ "type": "input", "label": { "text": "a" }, "element": { "type": "static_select" } });
         let error =

@@ -96,39 +96,6 @@ fn scalar_text(value: &Value) -> Option<String> {
     value.as_str().map(str::to_owned).or_else(|| value.as_number().map(ToString::to_string))
 }
 
-/// Like [`plain_label`], for a label in which Slack allows its markup, such as a checkbox's.
-/// Clients don't format labels, so the marks for bold and code are removed.
-fn label_without_marks(value: &Value) -> String {
-    let label = plain_label(value);
-    if value["type"] == "mrkdwn" { label.replace(['*', '`'], "") } else { label }
-}
-
-/// Converts an element's options, which chatty calls choices. An option in a group gets the group's
-/// label as its description.
-fn choices(element: &Value) -> Vec<Choice> {
-    let mut choices = Vec::new();
-    for option in list(element, "options") {
-        choices.push(choice(option, label_without_marks(&option["description"])));
-    }
-    for group in list(element, "option_groups") {
-        let label: String =
-            label_without_marks(&group["label"]).chars().take(GROUP_LABEL_CHARS_MAX).collect();
-        for option in list(group, "options") {
-            choices.push(choice(option, label.clone()));
-        }
-    }
-    choices
-}
-
-fn choice(option: &Value, description: String) -> Choice {
-    Choice {
-        label: label_without_marks(&option["text"]),
-        value: scalar_text(&option["value"]).unwrap_or_default(),
-        description,
-        url: safe_url(option),
-    }
-}
-
 /// The field that blocks call `key` and attachments call `attachment_key`. Null if both are
 /// missing.
 fn either_field<'a>(object: &'a Value, key: &str, attachment_key: &str) -> &'a Value {
@@ -140,19 +107,57 @@ fn first_limit(element: &Value, keys: &[&str]) -> String {
     keys.iter().find_map(|key| scalar_text(&element[*key])).unwrap_or_default()
 }
 
-/// The question that a user must confirm before the control acts. Empty if there is none.
-fn question(element: &Value) -> String {
-    let confirm = &element["confirm"];
-    let question =
-        format!("{}\n{}", plain_label(&confirm["title"]), label_without_marks(&confirm["text"]));
-    match question.trim() {
-        // A confirmation without a text repeats the control's label, as in "Delete?".
-        "" if confirm.is_object() => format!("{}?", plain_label(&element["text"])),
-        question => question.to_owned(),
-    }
-}
-
 impl Drawing<'_> {
+    /// Like [`plain_label`], for a label in which Slack allows its markup, such as a checkbox's.
+    /// Mentions and dates are converted. Clients don't format labels, so the marks for bold and
+    /// code are removed.
+    fn label_without_marks(&mut self, value: &Value) -> String {
+        if value["type"] != "mrkdwn" {
+            return plain_label(value);
+        }
+        self.converter.mrkdwn(text(value, "text")).replace(['*', '`'], "").replace("~~", "~")
+    }
+
+    /// Converts an element's options, which chatty calls choices. An option in a group gets the
+    /// group's label as its description.
+    fn choices(&mut self, element: &Value) -> Vec<Choice> {
+        let mut choices = Vec::new();
+        for option in list(element, "options") {
+            let description = self.label_without_marks(&option["description"]);
+            choices.push(self.choice(option, description));
+        }
+
+        for group in list(element, "option_groups") {
+            let label = self.label_without_marks(&group["label"]);
+            let label: String = label.chars().take(GROUP_LABEL_CHARS_MAX).collect();
+            for option in list(group, "options") {
+                choices.push(self.choice(option, label.clone()));
+            }
+        }
+        choices
+    }
+
+    fn choice(&mut self, option: &Value, description: String) -> Choice {
+        Choice {
+            label: self.label_without_marks(&option["text"]),
+            value: scalar_text(&option["value"]).unwrap_or_default(),
+            description,
+            url: safe_url(option),
+        }
+    }
+
+    /// The question that a user must confirm before the control acts. Empty if there is none.
+    fn question(&mut self, element: &Value) -> String {
+        let confirm = &element["confirm"];
+        let title = plain_label(&confirm["title"]);
+        let question = format!("{title}\n{}", self.label_without_marks(&confirm["text"]));
+        match question.trim() {
+            // A confirmation without a text repeats the control's label, as in "Delete?".
+            "" if confirm.is_object() => format!("{}?", plain_label(&element["text"])),
+            question => question.to_owned(),
+        }
+    }
+
     /// Converts the list of elements at `path`, which belong to the block with the ID `block_id`.
     pub(super) fn controls(
         &mut self,
@@ -215,7 +220,7 @@ impl Drawing<'_> {
             &path,
         )?;
 
-        let choices = choices(element);
+        let choices = self.choices(element);
         let needs_choices = matches!(
             kind,
             Kind::Select | Kind::MultiSelect | Kind::Overflow | Kind::Radio | Kind::Checkboxes
@@ -241,7 +246,7 @@ impl Drawing<'_> {
             max: first_limit(element, &["max_length", "max_value", "max_selected_items"]),
             is_primary: element["style"] == "primary",
             is_dangerous: element["style"] == "danger",
-            question: question(element),
+            question: self.question(element),
             accept_label: plain_label(either_field(confirm, "confirm", "ok_text")),
             decline_label: plain_label(either_field(confirm, "deny", "dismiss_text")),
             url: safe_url(element),
