@@ -9,6 +9,7 @@
 //! - `to_mrkdwn.rs`: converts the other way
 //! - `layout.rs`: flattens blocks and attachments to text
 //! - `blocks.rs`, `controls.rs`: convert blocks and attachments to layouts that clients draw
+//! - `message_text.rs`: derives a message's text from its layout
 //! - `budget.rs`: limits the work of a conversion
 //! - `rich_text.rs`: converts the blocks that Slack's editor writes
 //! - `files.rs`: describes a message's files in text
@@ -24,6 +25,7 @@ pub(crate) mod emoji;
 pub(crate) mod export;
 mod files;
 mod layout;
+mod message_text;
 mod mrkdwn;
 mod rich_text;
 mod to_mrkdwn;
@@ -33,6 +35,7 @@ use std::collections::BTreeMap;
 pub use blocks::{InvalidBlocks, Surface, assign_ids, draw, message_layout, pack, unpack};
 pub use budget::{OverBudget, check_budget};
 pub use controls::{Directory, plain_label};
+pub use message_text::message_text;
 use serde_json::Value;
 pub use to_mrkdwn::to_mrkdwn;
 

@@ -1,5 +1,5 @@
-//! Flattens a Slack message to lines of Markdown, for imports and for the text of messages from
-//! webhooks and apps. [`Converter::message`] is the entry point.
+//! Flattens a Slack message to lines of Markdown, for imports and for blocks that can't be drawn.
+//! [`Converter::message`] is the entry point.
 //!
 //! A message is JSON, and has its content in up to three fields:
 //!
@@ -82,7 +82,8 @@ fn status_sign(colour: &str) -> Option<&'static str> {
 
     match colour {
         "danger" => Some("❌"),
-        "warning" => Some("⚠️"),
+        // A layout has this value in place of the name.
+        "warning" | "#daa038" => Some("⚠️"),
         "good" => Some("✅"),
         _ if is_red => Some("❌"),
         _ if is_green => Some("✅"),
@@ -91,7 +92,7 @@ fn status_sign(colour: &str) -> Option<&'static str> {
 }
 
 /// Puts the [`status_sign`] of a colour, if it has one, before a text that is not empty.
-fn with_status_sign(markdown: String, colour: &str) -> String {
+pub(super) fn with_status_sign(markdown: String, colour: &str) -> String {
     let Some(sign) = status_sign(colour) else { return markdown };
     if markdown.is_empty() {
         return markdown;

@@ -42,7 +42,8 @@ pub(super) struct Message {
 /// Reads the message from a request's body.
 pub(super) fn message(body: &[u8]) -> Result<Message, HookError> {
     let payload = parse(&String::from_utf8_lossy(body))?;
-    let text = slack::payload_text(&payload).replace("\r\n", "\n");
+    let text = slack::message_text(&payload, &Default::default())
+        .map_err(|excess| invalid(excess.to_string()))?;
     if text.trim().is_empty() {
         let reason =
             r#"the payload needs "text", "blocks" or "attachments" with something to show"#;
@@ -164,6 +165,20 @@ mod tests {
         for body in ["{}", r#"{"text":" \n"}"#, r#"{"text":null,"attachments":[{}]}"#] {
             assert_eq!(code(body), "no_text", "{body}");
         }
+    }
+
+    #[test]
+    fn mention_beside_blocks_is_kept() {
+        let body = br#"{"text":"@bob","urgent":true,"blocks":[{"type":"header","text":"Down"}]}"#;
+        assert_eq!(message(body).unwrap().text, "@bob\n**Down**");
+    }
+
+    #[test]
+    fn deeply_nested_tables_are_refused_with_the_limit() {
+        let tables = format!("{}0{}", r#"{"type":"table","rows":["#.repeat(55), "]}".repeat(55));
+        let error = message(format!(r#"{{"blocks":[{tables}]}}"#).as_bytes()).unwrap_err();
+        assert_eq!(error.code, "invalid_payload");
+        assert!(error.reason.contains("more than 40 levels"), "{error:?}");
     }
 
     #[test]

@@ -5,9 +5,9 @@
 //! Those arguments together are the *payload*. Instead of a payload, an app can send a
 //! `markdown_text`.
 //!
-//! Blocks and attachments become a [`Layout`]. For clients that can't draw a layout, they also
-//! become a text in Markdown and a list of buttons. If the layout is invalid or too large, only the
-//! text and the buttons are stored, and the app gets a warning.
+//! Blocks and attachments become a [`Layout`]. For clients that can't draw a layout, a text in
+//! Markdown is derived from it, and the buttons are listed. If the layout is invalid or too large,
+//! only the text and the buttons are stored, and the app gets a warning.
 //!
 //! Apps refer to users and rooms by Slack's IDs, as in `<@U123>`. So the conversion starts by
 //! looking up the names for those IDs, which it keeps in a [`Directory`].
@@ -15,7 +15,7 @@
 use std::collections::BTreeSet;
 
 use chatty_archive::slack::{
-    Directory, assign_ids, markdown_with, message_layout, payload_text_with,
+    Directory, OverBudget, assign_ids, check_budget, markdown_with, message_layout, message_text,
 };
 use chatty_core::chat::features::apps::{
     EditAsApp, ReplyPrivately, ShowView, ViewContent, ViewPlace,
@@ -61,7 +61,8 @@ fn pick(arguments: &Value, keys: &[&str]) -> Value {
 
 /// Whether a message has attachments and no blocks, and its `text` only repeats those attachments.
 fn text_repeats_attachments(arguments: &Value, directory: &Directory) -> bool {
-    let as_markdown = |key: &str| payload_text_with(&pick(arguments, &[key]), &directory.names);
+    let as_markdown =
+        |key: &str| message_text(&pick(arguments, &[key]), directory).unwrap_or_default();
     array_items(arguments, "blocks").next().is_none()
         && array_items(arguments, "attachments").next().is_some()
         && letters(&as_markdown("text")).eq(letters(&as_markdown("attachments")))
@@ -81,46 +82,29 @@ fn payload_of(arguments: &Value, directory: &Directory) -> Value {
     payload
 }
 
-/// A payload as Markdown. As in Slack, blocks replace the `text`. But if the `text` mentions
-/// someone whom the blocks don't, it is kept above them, so that the user is notified.
-fn payload_markdown(payload: &Value, directory: &Directory) -> String {
-    let shown = payload_text_with(payload, &directory.names);
-    let text_argument = payload["text"].as_str().unwrap_or_default();
-    let to_markdown =
-        |mrkdwn: &str| payload_text_with(&json!({ "text": mrkdwn }), &directory.names);
-
-    // Slack writes mentions and links between angle brackets, as in `<@U123>`. Cut the text after
-    // each `>`, and keep each part from its last `<` on. In Markdown, a mention starts with `@`.
-    let references = text_argument.split_inclusive('>').filter_map(|part| {
-        let start = part.rfind('<')?;
-        Some(&part[start..])
-    });
-    let mut mentions = references.map(to_markdown).filter(|text| text.starts_with('@'));
-    if mentions.all(|mention| shown.contains(&mention)) {
-        shown
-    } else {
-        format!("{}\n{shown}", to_markdown(text_argument))
-    }
+/// The error for content that would take too much work to convert.
+fn over_budget(excess: OverBudget) -> SlackError {
+    SlackError::new("invalid_blocks", excess.to_string())
 }
 
 /// A message's text: the call's `markdown_text` if it has one, or else the payload as Markdown. If
 /// the result is blank, the buttons' labels replace it.
-fn message_text(
+fn text_or_labels(
     markdown_text: Option<&str>,
     payload: &Value,
     buttons: &[Button],
     directory: &Directory,
-) -> String {
+) -> Result<String, SlackError> {
     let text = match markdown_text {
         Some(markdown) => markdown_with(markdown, &directory.names),
-        None => payload_markdown(payload, directory),
+        None => message_text(payload, directory).map_err(over_budget)?,
     };
     if !text.trim().is_empty() {
-        return text.replace("\r\n", "\n");
+        return Ok(text.replace("\r\n", "\n"));
     }
 
     let labels: Vec<String> = buttons.iter().map(|button| format!("[{}]", button.label)).collect();
-    labels.join(" ")
+    Ok(labels.join(" "))
 }
 
 impl Content {
@@ -137,10 +121,11 @@ impl Content {
     /// Converts the arguments with the names in `directory`. Fails if there is nothing to show, or
     /// if the content doesn't fit into a message.
     fn convert(arguments: &Value, directory: &Directory) -> Result<Self, SlackError> {
+        check_budget(arguments).map_err(over_budget)?;
         let payload = payload_of(arguments, directory);
         let markdown_text = arguments["markdown_text"].as_str();
         let mut buttons = buttons_in(&payload);
-        let mut text = message_text(markdown_text, &payload, &buttons, directory);
+        let mut text = text_or_labels(markdown_text, &payload, &buttons, directory)?;
 
         // A layout can have more buttons than the separate list can hold. That list is for clients
         // that can't draw layouts, so drop buttons from its end until it fits.
