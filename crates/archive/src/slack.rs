@@ -10,6 +10,7 @@
 //! - `layout.rs`: flattens blocks and attachments to text
 //! - `blocks.rs`, `controls.rs`: convert blocks and attachments to layouts that clients draw
 //! - `message_text.rs`: derives a message's text from its layout
+//! - `defaults.rs`: adds the fields that Slack fills in when an app reads its blocks back
 //! - `budget.rs`: limits the work of a conversion
 //! - `rich_text.rs`: converts the blocks that Slack's editor writes
 //! - `files.rs`: describes a message's files in text
@@ -21,6 +22,7 @@
 mod blocks;
 mod budget;
 mod controls;
+mod defaults;
 pub(crate) mod emoji;
 pub(crate) mod export;
 mod files;
@@ -35,6 +37,7 @@ use std::collections::BTreeMap;
 pub use blocks::{InvalidBlocks, Surface, assign_ids, draw, message_layout, pack, unpack};
 pub use budget::{OverBudget, check_budget};
 pub use controls::{Directory, plain_label};
+pub use defaults::{add_defaults, read_back};
 pub use message_text::message_text;
 use serde_json::Value;
 pub use to_mrkdwn::to_mrkdwn;

@@ -37,6 +37,12 @@ fn blocks_streams_and_ids_come_back_as_they_were_sent() {
 }
 
 fn blocks_survive_a_round_trip(team: &Team, ops: &Value) {
+    let header = json!({ "type": "header", "text": plain("Title") });
+    team.json("chat.postMessage", json!({ "channel": ops, "blocks": [header] }));
+    assert_eq!(team.newest(ops)["blocks"][0]["text"]["emoji"], true);
+
+    // A field that the app gives is not replaced with its default.
+    let plain = |text: &str| json!({ "type": "plain_text", "text": text, "emoji": false });
     let confirm = json!({ "title": plain("Sure?"), "text": plain("It is final."), "confirm": plain("Yes"), "deny": plain("No") });
     let button =
         json!({ "type": "button", "text": plain("Delete"), "value": "1", "confirm": confirm });

@@ -12,7 +12,7 @@
 //! user. A `response_url` lets it send a message, or replace the one that the user has used. Both
 //! hold their meaning in encrypted form, so no server has to store them.
 
-use chatty_archive::slack::unpack;
+use chatty_archive::slack::read_back;
 use chatty_core::chat::features::apps::{
     ControlInput, ControlOrigin, Gesture, Interaction, InteractionInput, ViewPlace,
 };
@@ -277,7 +277,7 @@ impl<'a> Builder<'a> {
         };
 
         // The source is the JSON in which the app sent the blocks.
-        let source = unpack(&input.layout.source);
+        let source = read_back(&input.layout.source);
         let (control, values) = used_control(input).ok_or_else(ApiError::unexpected)?;
         let legacy_callback_id = actions::is_legacy(control).then_some(control.block_id.as_str());
         let action = actions::action(&source, control, values);
@@ -295,7 +295,7 @@ impl<'a> Builder<'a> {
         let sealed = input.layout.source.clone();
         let packed =
             inspect(&self.call.gateway, move |replica| replica.open_app_view(&sealed)).await?;
-        let source = unpack(&packed.ok_or_else(ApiError::unexpected)?);
+        let source = read_back(&packed.ok_or_else(ApiError::unexpected)?);
 
         let mut payload = match input.gesture {
             Gesture::Submit => self.submission(input, &source).await?,

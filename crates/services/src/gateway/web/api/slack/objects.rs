@@ -9,7 +9,7 @@
 //! `team` is Slack's ID for the cluster, and `ts` is the timestamp by which Slack identifies a
 //! message.
 
-use chatty_archive::slack::{reaction_name, to_mrkdwn, unpack};
+use chatty_archive::slack::{reaction_name, read_back, to_mrkdwn};
 use chatty_core::event::{Body, Event, Join};
 use chatty_core::id::{AccountId, Mid, RoomId};
 use chatty_core::types::button::Button;
@@ -102,7 +102,7 @@ pub(super) fn message_base(author: AccountId, mid: Mid, team: &str) -> Value {
 /// Adds the blocks and attachments from a layout's source to a message's object. If the source has
 /// a `text`, that replaces the object's text.
 pub(super) fn add_layout(message: &mut Value, layout: Option<&Layout>) {
-    let mut source = layout.map(|layout| unpack(&layout.source)).unwrap_or_default();
+    let mut source = layout.map(|layout| read_back(&layout.source)).unwrap_or_default();
     for key in ["text", "blocks", "attachments"] {
         if let Some(value) = source.get_mut(key)
             && *value != ""

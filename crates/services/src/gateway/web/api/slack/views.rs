@@ -106,6 +106,7 @@ impl View {
 
         // The user's client holds the source but must not read it, so it is encrypted.
         let compressed = pack(&source);
+        chatty_archive::slack::add_defaults(&mut source);
         let sealed =
             inspect(&call.gateway, move |replica| replica.seal_app_view(&compressed)).await?;
         let layout = Layout { parts, source: sealed.into() };
