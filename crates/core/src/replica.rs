@@ -38,6 +38,7 @@ mod push;
 mod room_import;
 mod settings;
 mod sites;
+mod webhooks;
 
 use std::sync::Arc;
 
@@ -74,6 +75,7 @@ pub use apps::RoomMilestones;
 pub use checkpoint::Checkpoint;
 pub use import_log::ImportBlocked;
 pub use import_registers::{ImportedState, StateOutcome};
+pub use webhooks::WebhookNames;
 
 /// The state machine of one server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -4,6 +4,7 @@ mod events;
 mod forms;
 mod honest_ok;
 mod web_api;
+mod webhook_ids;
 
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};

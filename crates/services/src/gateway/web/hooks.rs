@@ -211,8 +211,7 @@ impl WebGateway {
             });
         }
 
-        let share = self.0.workers.share(secret.reveal());
-        let Message { text, layout, is_urgent } = read_message(&share, body).await?;
+        let Message { text, layout, is_urgent } = self.read_message(&secret, body).await?;
         let retry = retry_ids(&mut session, &request.headers).await?;
         let mut post = PostWebhook::new(secret, text, retry);
         post.layout = layout;
@@ -224,6 +223,26 @@ impl WebGateway {
             session.call_feature(Mid::default(), &post).await?;
         }
         Ok(())
+    }
+
+    /// Reads and converts the body of a request to an ordinary webhook.
+    async fn read_message(
+        &self,
+        secret: &Secret,
+        body: &mut Incoming,
+    ) -> Result<Message, HookError> {
+        let share = self.0.workers.share(secret.reveal());
+        let declared_bytes = body.size_hint().exact();
+        let _memory = share.reserve_body(declared_bytes, BODY_BYTES_MAX).await?;
+        let body = read_body(body, BODY_BYTES_MAX, "send a shorter message").await?;
+        let directory = self.webhook_directory(secret, &body).await;
+
+        // Even a small body can be expensive to convert.
+        let convert = || -> Result<Message, HookError> {
+            check_budget(&String::from_utf8_lossy(&body))?;
+            payload::message(&body, &directory)
+        };
+        share.run(convert).await?
     }
 }
 
@@ -241,20 +260,6 @@ async fn check_secret(
         .iter()
         .any(|item| matches!(item, Item::Fact(update) if update.number == WebhookPages::NUMBER));
     Ok(if is_paging { WebhookKind::Paging } else { WebhookKind::Ordinary })
-}
-
-/// Reads and converts the body of a request to an ordinary webhook.
-async fn read_message(share: &Share, body: &mut Incoming) -> Result<Message, HookError> {
-    let declared_bytes = body.size_hint().exact();
-    let _memory = share.reserve_body(declared_bytes, BODY_BYTES_MAX).await?;
-    let body = read_body(body, BODY_BYTES_MAX, "send a shorter message").await?;
-
-    // Even a small body can be expensive to convert.
-    let convert = || -> Result<Message, HookError> {
-        check_budget(&String::from_utf8_lossy(&body))?;
-        payload::message(&body)
-    };
-    share.run(convert).await?
 }
 
 /// Checks each text that [`payload::parse`] may take for the JSON in a body.

@@ -46,6 +46,7 @@ mod tickets;
 mod uploads;
 mod users;
 mod views;
+mod webhook_ids;
 
 use std::net::IpAddr;
 use std::time::Duration;

@@ -6,7 +6,7 @@
 
 use std::fmt::Write as _;
 
-use chatty_archive::slack;
+use chatty_archive::slack::{self, Directory};
 use chatty_core::event::TEXT_BYTES_MAX;
 use chatty_core::types::layout::Layout;
 use hyper::StatusCode;
@@ -39,22 +39,20 @@ pub(super) struct Message {
     pub(super) is_urgent: bool,
 }
 
-/// Reads the message from a request's body.
-pub(super) fn message(body: &[u8]) -> Result<Message, HookError> {
+/// Reads the message from a request's body. `directory` has the names for its Slack IDs.
+pub(super) fn message(body: &[u8], directory: &Directory) -> Result<Message, HookError> {
     let payload = parse(&String::from_utf8_lossy(body))?;
-    let text = slack::message_text(&payload, &Default::default())
-        .map_err(|excess| invalid(excess.to_string()))?;
+    let text =
+        slack::message_text(&payload, directory).map_err(|excess| invalid(excess.to_string()))?;
     if text.trim().is_empty() {
         let reason =
             r#"the payload needs "text", "blocks" or "attachments" with something to show"#;
         return Err(HookError::new(StatusCode::BAD_REQUEST, "no_text", reason));
     }
 
-    // A sender can't be warned, so blocks that can't be stored are only shown as text. The default
-    // argument is an empty directory of Slack's user and channel IDs.
+    // A sender can't be warned, so blocks that can't be stored are only shown as text.
     let used_bytes = text.len();
-    let layout =
-        slack::message_layout(&payload, &Default::default(), used_bytes).unwrap_or_default();
+    let layout = slack::message_layout(&payload, directory, used_bytes).unwrap_or_default();
 
     // A sender may use "urgent" for data of its own, so any other value is ignored, not refused.
     let is_urgent = payload["urgent"] == true;
@@ -136,6 +134,10 @@ fn shorten(mut text: String) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn message(body: &[u8]) -> Result<Message, HookError> {
+        super::message(body, &Directory::default())
+    }
 
     #[test]
     fn json_is_found_in_every_wrapping() {
