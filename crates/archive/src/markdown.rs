@@ -8,9 +8,6 @@ use std::ops::Range;
 
 use pulldown_cmark::{Event, LinkType, Options, Parser, Tag};
 
-/// How far from its start the size of an image is looked for. This bounds the work for each `![`.
-const IMAGE_BYTES_MAX: usize = 4096;
-
 /// Replaces a range of bytes in the original text.
 struct Edit {
     range: Range<usize>,
@@ -96,7 +93,9 @@ fn push_sized_image_edits(text: &str, edits: &mut Vec<Edit>) {
         while code.next_if(|range| range.end <= start).is_some() {}
         let is_in_code = code.peek().is_some_and(|range| range.contains(&start));
 
-        let candidate = &text[start..text.floor_char_boundary(start + IMAGE_BYTES_MAX)];
+        // The search ends at the next image, so that no part of the text is searched twice.
+        let next_image = text[start + 1..].find("![").map_or(text.len(), |at| start + 1 + at);
+        let candidate = &text[start..next_image];
         if !is_in_code
             && let Some((label_and_url, rest)) = candidate.split_once(" =")
             && let Some((size, _)) = rest.split_once(')')
