@@ -244,6 +244,8 @@ pub(super) struct Model {
     /// The subscribers, by endpoint.
     pub(super) subscriptions: BTreeMap<String, Holder>,
     pub(super) canaries: BTreeMap<usize, Canary>,
+    /// Who had a role when each report was filed, by the canary of its reason.
+    pub(super) report_roles: BTreeMap<usize, super::reports::RolesAtFiling>,
     /// The account that each of the provider's users last had.
     pub(super) provider_users: BTreeMap<&'static str, AccountId>,
     /// The ID of each account's last request.

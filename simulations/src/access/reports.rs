@@ -22,6 +22,14 @@ pub(super) struct Closure {
     spared: Vec<usize>,
 }
 
+/// Who had a role when a report was filed, as far as the server that filed it knew. Unlike the
+/// order of events, this stays meaningful if someone is appointed across a partition.
+#[derive(Clone)]
+pub(super) struct RolesAtFiling {
+    moderators: BTreeSet<AccountId>,
+    administrators: BTreeSet<AccountId>,
+}
+
 impl Knowledge<'_> {
     /// The canaries in open reports: their reasons, and the copies of their messages.
     pub(super) fn in_open_reports(self) -> BTreeSet<usize> {
@@ -46,13 +54,19 @@ impl Knowledge<'_> {
         })
     }
 
-    fn may_receive(self, holder: &Holder, message: Identity, recipients: Recipients) -> bool {
+    /// Whether a user has a role that receives a report, and already had it at the filing.
+    fn may_receive(self, holder: &Holder, report: (usize, Identity, Recipients)) -> bool {
+        let (number, message, recipients) = report;
         let user = holder.account;
-        let as_moderator =
-            recipients != Recipients::Administrators && self.moderates(message.room, user);
+        let at_filing = &self.model.report_roles[&number];
+
+        let as_moderator = recipients != Recipients::Administrators
+            && self.moderates(message.room, user)
+            && at_filing.moderators.contains(&user);
         let as_administrator = recipients != Recipients::Moderators
             && holder.kind.is_full()
-            && self.has_chat_role(user);
+            && self.has_chat_role(user)
+            && at_filing.administrators.contains(&user);
         (as_moderator || as_administrator)
             && !self.state().is_author(user, message.account)
             && self.person_behind(message.account) != Some(user)
@@ -60,6 +74,25 @@ impl Knowledge<'_> {
 }
 
 impl Draw<'_> {
+    /// The reason for a new report. This also records who may ever receive that report.
+    pub(super) fn report_reason(&mut self, message: Identity, recipients: Recipients) -> String {
+        let known = self.knowledge();
+        let users = known.model.users.iter().map(|(_, (user, _))| *user);
+        let holders = known.model.credentials.iter().map(|(_, login)| login.holder.account);
+        let accounts: Vec<AccountId> = users.chain(holders).collect();
+
+        let moderators = accounts.iter().filter(|user| known.moderates(message.room, **user));
+        let administrators = accounts.iter().filter(|user| known.has_chat_role(**user));
+        let roles = RolesAtFiling {
+            moderators: moderators.copied().collect(),
+            administrators: administrators.copied().collect(),
+        };
+
+        let number = self.explorer.model.canaries.len();
+        self.explorer.model.report_roles.insert(number, roles);
+        self.canary(Canary::Report(message, recipients))
+    }
+
     /// A message that the requester has reported. They agree that the administrators see it.
     pub(super) fn report_to_pass_on(&mut self) -> Option<Identity> {
         let own = self.knowledge().reports_by(self.me);
@@ -80,16 +113,12 @@ impl Draw<'_> {
         let open: Vec<_> = self.knowledge().open_reports().collect();
         let message =
             if open.is_empty() || self.one_in(4) { self.identity()? } else { self.among(&open).1 };
-        let may_close = |about, recipients| {
-            about == message
-                && self
-                    .holder
-                    .as_ref()
-                    .is_some_and(|by| self.knowledge().may_receive(by, about, recipients))
+        let may_close = |report: (usize, Identity, Recipients)| {
+            report.1 == message
+                && self.holder.as_ref().is_some_and(|by| self.knowledge().may_receive(by, report))
         };
 
-        let spared =
-            open.into_iter().filter(|(_, about, recipients)| !may_close(*about, *recipients));
+        let spared = open.into_iter().filter(|report| !may_close(*report));
         let own = self.knowledge().reports_by(self.me);
         let spared =
             spared.filter(|report| !own.contains(report)).map(|(number, ..)| number).collect();
@@ -108,14 +137,19 @@ impl Explorer {
     ) -> Vec<Identity> {
         let reports: Vec<_> = reply.updates::<Reports>().flat_map(|list| list.reports).collect();
         for report in &reports {
-            let reason = canaries_in(report.reason.as_bytes())
-                .find_map(|number| self.model.canaries.get(&number));
-            let is_allowed = matches!(reason, Some(Canary::Report(message, recipients))
-                if *message == report.message && self.knowledge(server).may_receive(reader, *message, *recipients));
+            let known = self.knowledge(server);
+            let is_allowed = canaries_in(report.reason.as_bytes()).any(|number| {
+                let Some(&Canary::Report(message, recipients)) = known.model.canaries.get(&number)
+                else {
+                    return false;
+                };
+                message == report.message
+                    && known.may_receive(reader, (number, message, recipients))
+            });
             if !is_allowed && report.reporter.0 != reader.account {
                 self.report(
                     Rule::Privacy,
-                    "a report reached the reported user, or someone without the role",
+                    "a report reached the reported user, or someone who lacks the role or got it later",
                 );
             }
         }
@@ -127,16 +161,16 @@ impl Explorer {
         let reply = self.ask(session, &ListReports::default());
         self.check_queue(session.server, reporter, &reply);
         let known = self.knowledge(session.server);
-        let is_lost = |(_, message, recipients): (usize, Identity, Recipients)| {
+        let is_lost = |report: (usize, Identity, Recipients)| {
+            let (_, message, _) = report;
             let mut others = self
                 .model
                 .users
                 .iter()
                 .map(|(_, (user, _))| *user)
                 .filter(|user| *user != reporter.account);
-            let has_reader = others.any(|account| {
-                known.may_receive(&Holder { account, ..reporter.clone() }, message, recipients)
-            });
+            let has_reader = others
+                .any(|account| known.may_receive(&Holder { account, ..reporter.clone() }, report));
             !has_reader
                 && !reply.updates::<ReportReturned>().any(|returned| returned.message == message)
         };

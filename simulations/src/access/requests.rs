@@ -504,7 +504,7 @@ generators! { d;
         let message = d.identity()?;
         let recipients = d.among(&[Recipients::Moderators, Recipients::Administrators, Recipients::Both]);
         d.entries = Some(Entries::None);
-        Self::new(message, recipients, d.canary(Canary::Report(message, recipients)))
+        Self::new(message, recipients, d.report_reason(message, recipients))
     };
     Stored Nothing ListReports => Self::default();
     Stored Nothing PassOnReport => {

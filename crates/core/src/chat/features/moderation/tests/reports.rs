@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::chat::features::admin::administrators::SetAdministrator;
 use crate::chat::features::admin::audit::{AuditPage, ReadAuditLog};
 use crate::chat::features::admin::suspend::Term;
 use crate::chat::features::admin::tests::administrators::{ban, suspend, team};
@@ -13,6 +14,7 @@ use crate::chat::features::moderation::reports::{
     REASON_BYTES_MAX, Recipients, Report, ReportMessage, ReportRecipients, ReportReturned, Reports,
     ReportsChanged,
 };
+use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::user_ref::UserRef;
@@ -63,6 +65,21 @@ impl Cluster {
     fn queue(&mut self, user: &User) -> Vec<Report> {
         self.succeeds(user, &ListReports::default());
         self.update::<Reports>().reports
+    }
+
+    fn set_rank_in_den(&mut self, by: &User, nick: &str, rank: Rank) {
+        let response = self.request(by, |request, _| {
+            Role { request, room: "den".into(), nick: nick.into(), rank }.into()
+        });
+        assert_eq!(response, "done");
+    }
+
+    /// Checks that `ally` can neither read nor close a report, which is back with its reporter.
+    fn assert_returned_past(&mut self, ally: &User, reporter: &User, message: Identity) {
+        assert_eq!(self.queue(ally), []);
+        self.succeeds(ally, &CloseReports::new(message));
+        assert_eq!(self.reported_reasons(reporter), ["unkind"]);
+        assert_eq!(self.update::<ReportReturned>().message, message);
     }
 
     fn reported_reasons(&mut self, user: &User) -> Vec<String> {
@@ -329,4 +346,59 @@ fn suspension_and_its_end_refresh_the_queues_that_they_change() {
             assert_ne!(cluster.queue(reader), before);
         }
     }
+}
+
+#[test]
+fn moderator_who_is_installed_after_the_filing_never_receives_the_report() {
+    for way in ["appointment", "reappointment", "transfer", "the owner joins"] {
+        let (mut cluster, [olga, _, bob, cid, dee]) = school();
+        let den = RoomId::public("den");
+        let eve = cluster.guest(0, "eve");
+        cluster.succeeds(&bob, &AdmitUser { room: den, whom: UserRef::Nick("eve".into()) });
+        cluster.join_room(&eve, "den");
+        if way == "reappointment" {
+            cluster.set_rank_in_den(&bob, "eve", Rank::Op);
+            cluster.set_rank_in_den(&bob, "eve", Rank::Member);
+        }
+        cluster.set_rank_in_den(&bob, "cid", Rank::Op);
+        let message = cluster.post_to_report(&bob, &room("den"), "rude words");
+        cluster.succeeds(&dee, &report(message, Moderators, "unkind"));
+        assert_eq!(cluster.reported_reasons(&cid), ["unkind"]);
+
+        cluster.set_rank_in_den(&bob, "cid", Rank::Member);
+        let ally = match way {
+            "transfer" => {
+                let to = UserRef::Account(eve.account);
+                cluster.succeeds(&bob, &TransferRoom { room: den, to });
+                &eve
+            }
+            "the owner joins" => {
+                let whom = UserRef::Account(olga.account);
+                cluster.succeeds(&bob, &AdmitUser { room: den, whom });
+                cluster.join_room(&olga, "den");
+                &olga
+            }
+            _ => {
+                cluster.set_rank_in_den(&bob, "eve", Rank::Op);
+                &eve
+            }
+        };
+        cluster.assert_returned_past(ally, &dee, message);
+    }
+}
+
+#[test]
+fn administrator_who_is_appointed_after_the_filing_never_receives_the_report() {
+    let (mut cluster, [olga, ada, _, cid, dee]) = school();
+    let message = cluster.post_to_report(&olga, &room("lobby"), "rude words");
+    cluster.succeeds(&dee, &report(message, Administrators, "unkind"));
+
+    cluster.succeeds(&olga, &SetAdministrator::new(ada.account, false));
+    cluster.succeeds(&olga, &SetAdministrator::new(cid.account, true));
+    cluster.assert_returned_past(&cid, &dee, message);
+
+    // Passing it on is no way around that.
+    assert!(!cluster.update::<ReportReturned>().can_pass_on);
+    assert!(cluster.submit(&dee, &PassOnReport::new(message)).starts_with("Conflict"));
+    assert_eq!(cluster.queue(&cid), []);
 }
