@@ -12,7 +12,7 @@ use chatty_protocol::features::moderation::reports::{OWN_REPORTS_MAX, REPORT_DAY
 use serde::{Deserialize, Serialize};
 
 use super::ReplicatedState;
-use crate::chat::registers::{self, REPORT};
+use crate::chat::registers::{self, REPORT, Trailing};
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, EventId, Mid, RoomId, ServerName};
 
@@ -42,6 +42,17 @@ pub(crate) struct Evidence<'a> {
     /// The events before the message that took away someone's access, such as kicks and bans. A
     /// server must have them before it shows the text.
     pub(crate) access: Vec<EventId>,
+    /// Absent if the report was written by version 0.5.0 or earlier, which also ignores it.
+    pub(crate) filing: Trailing<Filing>,
+}
+
+/// What was true when a report was filed. Passing the report on doesn't change it.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Filing {
+    /// The only users who can ever receive the report as moderators.
+    pub(crate) moderators: Vec<AccountId>,
+    /// The only users who can ever receive it as administrators, also once it is passed on.
+    pub(crate) administrators: Vec<AccountId>,
 }
 
 /// A report that has not been closed. `reporter` and `subkey` identify its register.
@@ -77,6 +88,11 @@ impl ReplicatedState {
     pub(crate) fn evidence(&self, report: &OpenReport) -> Option<Evidence<'_>> {
         let (_, content) = self.get(registers::report(report.reporter, report.subkey))?;
         content.map(|(_, evidence)| evidence)
+    }
+
+    /// A report's filing, or `None` if the report has none or has been closed since.
+    pub(crate) fn filing(&self, report: &OpenReport) -> Option<Filing> {
+        self.evidence(report)?.filing.0
     }
 
     /// The subkey of the register for a user's next report at a server, or `None` if all of those

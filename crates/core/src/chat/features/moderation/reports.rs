@@ -14,7 +14,10 @@
 pub use chatty_protocol::features::moderation::reports::*;
 
 use super::kick::check_kickable;
-use crate::chat::access::reports::{choices as recipient_choices, is_returned, receives};
+use crate::chat::access::reports::{
+    can_pass_on, choices as recipient_choices, eligible_administrators, eligible_moderators,
+    is_on_route, is_returned, receives,
+};
 use crate::chat::access::{Permission, is_removed};
 use crate::chat::author::Author;
 use crate::chat::features::timeline::annotations::{authorize_deletion, find as find_message};
@@ -23,8 +26,9 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::message_lookup::MessageLookup;
+use crate::chat::registers::Trailing;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
-use crate::chat::state::reports::{Evidence, OpenReport, Route};
+use crate::chat::state::reports::{Evidence, Filing, OpenReport, Route};
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::text;
@@ -142,9 +146,18 @@ impl FeatureHandler for ReportMessage {
         // `find_choices` has found the message, and left it in `context.lookup`.
         let MessageLookup::Found(event) = context.lookup.clone() else { return Ok(()) };
 
+        let state = context.state();
+        let now_ms = context.clock_ms();
+        let reporter = context.account();
+        let filing = Filing {
+            moderators: eligible_moderators(state, now_ms, reporter, self.message),
+            administrators: eligible_administrators(state, now_ms, reporter, self.message),
+        };
+
         // The report must fit in one event, so measure the evidence without the text, and cut the
         // text to the space that is left. Only the very longest texts lose their end.
-        let mut evidence = Evidence { reason, text: "", access: event.access_dependencies() };
+        let access = event.access_dependencies();
+        let mut evidence = Evidence { reason, text: "", access, filing: Trailing::of(filing) };
         let evidence_bytes_max = BODY_BYTES_MAX - HEADER_BYTES_MAX;
         let text_bytes_max = evidence_bytes_max.saturating_sub(to_bytes(&evidence).len());
         let text = reported_text(&event);
@@ -183,12 +196,6 @@ fn is_returned_to_requester(context: &RequestContext<'_>, report: &OpenReport) -
     report.reporter == context.account() && is_returned(context.state(), context.clock_ms(), report)
 }
 
-/// Whether the requester could send a report of this message to the administrators.
-fn can_pass_on(context: &RequestContext<'_>, message: Identity) -> bool {
-    recipient_choices(context.state(), context.clock_ms(), context.account(), message)
-        .contains(&Recipients::Administrators)
-}
-
 /// The requester's queue, oldest first: the open reports that they receive, and their own returned
 /// ones.
 fn requester_queue(context: &RequestContext<'_>) -> Vec<OpenReport> {
@@ -200,7 +207,7 @@ fn requester_queue(context: &RequestContext<'_>) -> Vec<OpenReport> {
         .open_reports()
         .filter(|report| {
             !report.is_expired(now_ms)
-                && (receives(state, now_ms, requester, is_administrator, report.route)
+                && (receives(state, now_ms, requester, is_administrator, report)
                     || is_returned_to_requester(context, report))
         })
         .collect();
@@ -212,7 +219,7 @@ fn requester_queue(context: &RequestContext<'_>) -> Vec<OpenReport> {
 fn describe(context: &RequestContext<'_>, report: &OpenReport) -> Option<Report> {
     let state = context.state();
     let message = message_of(report);
-    let Evidence { reason, text, access: earlier_removals } = state.evidence(report)?;
+    let Evidence { reason, text, access: earlier_removals, .. } = state.evidence(report)?;
 
     // The requester may have been removed from the room before the message was sent. So withhold
     // the text until this server has all the removals that preceded the message.
@@ -294,8 +301,8 @@ impl FeatureHandler for ListReports {
         let returned_reports: Vec<_> =
             queue.iter().filter(|report| is_returned_to_requester(context, report)).collect();
         for report in returned_reports {
-            let message = message_of(report);
-            let returned = ReportReturned::new(message, can_pass_on(context, message));
+            let has_administrator = can_pass_on(context.state(), context.clock_ms(), report);
+            let returned = ReportReturned::new(message_of(report), has_administrator);
             context.answer(returned.to_item());
         }
         context.respond::<Self>(&reports);
@@ -346,20 +353,22 @@ impl FeatureHandler for PassOnReport {
             .filter(|report| {
                 report.reporter == context.account() && message_of(report) == self.message
             })
+            .filter(|report| can_pass_on(context.state(), context.clock_ms(), report))
             .collect();
-        if own_reports.is_empty() || !can_pass_on(context, self.message) {
+        if own_reports.is_empty() {
             return Err(recipients_changed());
         }
 
         for report in own_reports {
-            let Some(Evidence { reason, text, access }) = context.state().evidence(&report) else {
+            let Some(Evidence { reason, text, access, filing }) = context.state().evidence(&report)
+            else {
                 continue;
             };
 
             // The evidence borrows from the context, which the write needs mutably.
             let reason = reason.to_owned();
             let text = text.to_owned();
-            let evidence = Evidence { reason: &reason, text: &text, access };
+            let evidence = Evidence { reason: &reason, text: &text, access, filing };
             let route = Route { recipients: Recipients::Administrators, ..report.route };
             context.change(
                 registers::report(report.reporter, report.subkey),
@@ -380,8 +389,16 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let register = registers::report_header(context.event.actor, context.change.about);
     let Some((route, _)) = register.decode(&context.change.value) else { return };
     let now_ms = context.clock_ms();
+    let report = context.state().open_reports().find(|report| {
+        RoomId::own(report.reporter) == context.event.room && report.subkey == context.change.about
+    });
     context.send_to_followers(&ReportsChanged::default(), |state, user| {
-        receives(state, now_ms, user, state.can_administer(user), route)
+        let is_administrator = state.can_administer(user);
+        match &report {
+            Some(report) => receives(state, now_ms, user, is_administrator, report),
+            // A closed report no longer says who received it.
+            None => is_on_route(state, now_ms, user, is_administrator, route),
+        }
     });
 }
 

@@ -5,8 +5,8 @@
 //! - An external member, who sees only the rooms to which they were added, can use a group
 //!   conversation only while they share a room with everyone in it. Someone else's leave can end
 //!   that.
-//! - A report, which is a user's complaint about a message, goes to whoever is a moderator or an
-//!   administrator now. If no recipient is left, it *returns* to its reporter.
+//! - A report, which is a user's complaint about a message, goes only to users who are still
+//!   moderators or administrators. If no recipient is left, it *returns* to its reporter.
 //!
 //! For each persisted event, [`Reach::of`] says where to look, and [`Chat::update_dependents`]
 //! updates the affected sessions.
@@ -105,11 +105,11 @@ impl Chat {
                 continue;
             }
 
-            // A moderator may just have joined or inherited the room.
+            // A moderator may just have rejoined the room or regained their role.
             let moderators = self.state.members(room).filter(|user| {
                 let acts_as_administrator = false;
                 self.state.rank(room, *user) > Rank::Member
-                    && receives(&self.state, now_ms, *user, acts_as_administrator, report.route)
+                    && receives(&self.state, now_ms, *user, acts_as_administrator, &report)
             });
             sessions.extend(moderators.flat_map(|user| self.sessions.followers_of(user)));
 
@@ -117,7 +117,7 @@ impl Chat {
             if reach == Reach::Chat {
                 let administrators = self.state.administrators().filter(|user| {
                     let acts_as_administrator = self.state.can_administer(*user);
-                    receives(&self.state, now_ms, *user, acts_as_administrator, report.route)
+                    receives(&self.state, now_ms, *user, acts_as_administrator, &report)
                 });
                 sessions.extend(administrators.flat_map(|user| self.sessions.followers_of(user)));
             }

@@ -19,10 +19,12 @@ use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Kick, Role};
-use crate::chat::registers::REPORT;
+use crate::chat::registers::{REPORT, Trailing};
+use crate::chat::state::reports::{Evidence, Filing};
 use crate::chat::tests::cluster::{Cluster, User, updates_of};
 use crate::types::event::{Identity, Rank, TEXT_BYTES_MAX};
-use crate::types::id::RoomId;
+use crate::types::id::{EventId, RoomId};
+use crate::types::to_bytes;
 use crate::wire::session::Target;
 
 /// The [`team`], and cid and dee, who are in both of bob's rooms.
@@ -401,4 +403,21 @@ fn administrator_who_is_appointed_after_the_filing_never_receives_the_report() {
     assert!(!cluster.update::<ReportReturned>().can_pass_on);
     assert!(cluster.submit(&dee, &PassOnReport::new(message)).starts_with("Conflict"));
     assert_eq!(cluster.queue(&cid), []);
+}
+
+#[test]
+fn evidence_is_readable_in_both_directions_between_versions() {
+    /// The reason, the text and the access changes, which is all that version 0.5.0 stores.
+    type Released<'a> = (&'a str, &'a str, Vec<EventId>);
+    let released: Released<'_> = ("unkind", "rude words", Vec::new());
+
+    let bytes = to_bytes(&released);
+    let mut evidence: Evidence<'_> = postcard::from_bytes(&bytes).unwrap();
+    assert_eq!((evidence.reason, evidence.text), ("unkind", "rude words"));
+    assert!(evidence.filing.0.is_none());
+
+    evidence.filing = Trailing::of(Filing::default());
+    let extended = to_bytes(&evidence);
+    assert!(extended.len() > bytes.len());
+    assert_eq!(postcard::from_bytes::<Released<'_>>(&extended).unwrap(), released);
 }
