@@ -49,6 +49,8 @@ pub(crate) struct Evidence<'a> {
 /// What was true when a report was filed. Passing the report on doesn't change it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Filing {
+    /// When the report was filed, in Unix milliseconds.
+    pub(crate) at_ms: u64,
     /// The only users who can ever receive the report as moderators.
     pub(crate) moderators: Vec<AccountId>,
     /// The only users who can ever receive it as administrators, also once it is passed on.
@@ -62,7 +64,7 @@ pub(crate) struct OpenReport {
     pub(crate) subkey: u128,
     pub(crate) route: Route,
     pub(crate) message: Mid,
-    /// When the report was written, in Unix milliseconds.
+    /// When the report was filed or else passed on, in Unix milliseconds. Its expiry counts from then.
     pub(crate) at_ms: u64,
 }
 
@@ -93,6 +95,11 @@ impl ReplicatedState {
     /// A report's filing, or `None` if the report has none or has been closed since.
     pub(crate) fn filing(&self, report: &OpenReport) -> Option<Filing> {
         self.evidence(report)?.filing.0
+    }
+
+    /// When a report was filed, in Unix milliseconds.
+    pub(crate) fn filed_ms(&self, report: &OpenReport) -> u64 {
+        self.filing(report).map_or(report.at_ms, |filing| filing.at_ms)
     }
 
     /// The subkey of the register for a user's next report at a server, or `None` if all of those

@@ -150,6 +150,7 @@ impl FeatureHandler for ReportMessage {
         let now_ms = context.clock_ms();
         let reporter = context.account();
         let filing = Filing {
+            at_ms: now_ms,
             moderators: eligible_moderators(state, now_ms, reporter, self.message),
             administrators: eligible_administrators(state, now_ms, reporter, self.message),
         };
@@ -211,7 +212,7 @@ fn requester_queue(context: &RequestContext<'_>) -> Vec<OpenReport> {
                     || is_returned_to_requester(context, report))
         })
         .collect();
-    reports.sort_by_key(|report| report.at_ms);
+    reports.sort_by_cached_key(|report| state.filed_ms(report));
     reports
 }
 
@@ -238,7 +239,7 @@ fn describe(context: &RequestContext<'_>, report: &OpenReport) -> Option<Report>
         text.into(),
         with_nick(report.reporter),
         reason.into(),
-        report.at_ms,
+        state.filed_ms(report),
         powers,
     ))
 }

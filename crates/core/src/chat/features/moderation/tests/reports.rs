@@ -421,3 +421,13 @@ fn evidence_is_readable_in_both_directions_between_versions() {
     assert!(extended.len() > bytes.len());
     assert_eq!(postcard::from_bytes::<Released<'_>>(&extended).unwrap(), released);
 }
+
+#[test]
+fn passing_on_keeps_the_time_of_the_filing() {
+    let (mut cluster, [_, ada, bob, cid, dee]) = school();
+    let message = cluster.post_to_report(&cid, &room("den"), "rude words");
+    cluster.succeeds(&dee, &report(message, Moderators, "unkind"));
+    let filed_ms = cluster.queue(&bob)[0].at_ms;
+    cluster.succeeds(&dee, &PassOnReport::new(message));
+    assert_eq!(cluster.queue(&ada)[0].at_ms, filed_ms);
+}
