@@ -51,6 +51,8 @@ pub(crate) struct Evidence<'a> {
 pub(crate) struct Filing {
     /// When the report was filed, in Unix milliseconds.
     pub(crate) at_ms: u64,
+    /// Whether the report went to the moderators. Once it is passed on, the route no longer says.
+    pub(crate) includes_moderators: bool,
     /// The only users who can ever receive the report as moderators.
     pub(crate) moderators: Vec<AccountId>,
     /// The only users who can ever receive it as administrators, also once it is passed on.

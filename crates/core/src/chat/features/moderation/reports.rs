@@ -151,6 +151,7 @@ impl FeatureHandler for ReportMessage {
         let reporter = context.account();
         let filing = Filing {
             at_ms: now_ms,
+            includes_moderators: self.recipients != Recipients::Administrators,
             moderators: eligible_moderators(state, now_ms, reporter, self.message),
             administrators: eligible_administrators(state, now_ms, reporter, self.message),
         };
@@ -393,13 +394,26 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let report = context.state().open_reports().find(|report| {
         RoomId::own(report.reporter) == context.event.room && report.subkey == context.change.about
     });
+
+    // Passing a report on takes it out of the queues of its moderators and of its reporter.
+    let filing = report.and_then(|report| context.state().filing(&report));
+    let is_passed_on = route.recipients == Recipients::Administrators
+        && filing.is_some_and(|filing| filing.includes_moderators);
+    let route = if is_passed_on { Route { recipients: Recipients::Both, ..route } } else { route };
+    let actor = context.event.actor;
+    let is_by_reporter = RoomId::own(actor) == context.event.room;
+    let is_handled_by_reporter = is_by_reporter && (is_passed_on || report.is_none());
+
     context.send_to_followers(&ReportsChanged::default(), |state, user| {
         let is_administrator = state.can_administer(user);
-        match &report {
-            Some(report) => receives(state, now_ms, user, is_administrator, report),
+        let is_recipient = match report {
+            Some(report) => {
+                receives(state, now_ms, user, is_administrator, &OpenReport { route, ..report })
+            }
             // A closed report no longer says who received it.
             None => is_on_route(state, now_ms, user, is_administrator, route),
-        }
+        };
+        is_recipient || (is_handled_by_reporter && user == actor)
     });
 }
 

@@ -431,3 +431,21 @@ fn passing_on_keeps_the_time_of_the_filing() {
     cluster.succeeds(&dee, &PassOnReport::new(message));
     assert_eq!(cluster.queue(&ada)[0].at_ms, filed_ms);
 }
+
+#[test]
+fn passing_on_refreshes_every_queue_that_it_changes() {
+    let (mut cluster, [_, ada, bob, cid, dee]) = school();
+    let message = cluster.post_to_report(&cid, &room("den"), "rude words");
+    cluster.succeeds(&dee, &report(message, Moderators, "unkind"));
+    let phone = cluster.second_device(2, &dee);
+    let followers = [&ada, &bob, &phone, &cid];
+    for user in followers {
+        cluster.succeeds(user, &FollowAccount {});
+    }
+
+    cluster.servers.delivered.clear();
+    cluster.succeeds(&dee, &PassOnReport::new(message));
+    let notified =
+        followers.map(|user| !updates_of::<ReportsChanged>(&cluster.take(user)).is_empty());
+    assert_eq!(notified, [true, true, true, false]);
+}
