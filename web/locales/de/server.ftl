@@ -285,6 +285,7 @@ time-too-far = wähle einen Zeitpunkt innerhalb von { $days } Tagen
 report-own-message = du kannst deine eigene Nachricht nicht melden
 report-needs-reason = gib einen Grund für die Meldung an
 report-recipients-changed = die Meldung kann nicht an diese Personen gehen; prüfe, wer sie erhält
+report-repeated = du hast diese Nachricht bereits gemeldet
 limit-reports = dieser Chat hat zu viele offene Meldungen; sag einem Administrator Bescheid
 limit-own-reports = du hast { $max } offene Meldungen; warte, bis eine bearbeitet wurde
 limit-reminders = du hast { $max } Erinnerungen; markiere zuerst einige als erledigt

@@ -316,6 +316,7 @@ time-too-far = choose a time within { $days } days
 report-own-message = you can't report your own message
 report-needs-reason = give a reason for the report
 report-recipients-changed = the report can't go to those people; check who will receive it
+report-repeated = you have already reported this message
 limit-reports = this chat has too many open reports; tell an administrator
 limit-own-reports = you have { $max } open reports; wait until one has been handled
 limit-reminders = you have { $max } reminders; mark some as done first

@@ -303,6 +303,7 @@ time-too-far = elige una fecha dentro de los próximos { $days } días
 report-own-message = no puedes denunciar tu propio mensaje
 report-needs-reason = indica un motivo para la denuncia
 report-recipients-changed = la denuncia no puede enviarse a esas personas; comprueba quién la recibirá
+report-repeated = ya has denunciado este mensaje
 limit-reports = este chat tiene demasiadas denuncias abiertas; avisa a un administrador
 limit-own-reports = tienes { $max } denuncias abiertas; espera a que se atienda alguna
 limit-reminders = tienes { $max } recordatorios; marca primero algunos como hechos

@@ -289,6 +289,7 @@ time-too-far = choisissez une date dans les { $days } prochains jours
 report-own-message = vous ne pouvez pas signaler votre propre message
 report-needs-reason = indiquez un motif pour le signalement
 report-recipients-changed = le signalement ne peut pas être envoyé à ces personnes ; vérifiez qui le recevra
+report-repeated = vous avez déjà signalé ce message
 limit-reports = ce chat a trop de signalements en cours ; prévenez un administrateur
 limit-own-reports = vous avez { $max } signalements en cours ; attendez que l’un d’eux soit traité
 limit-reminders = vous avez { $max } rappels ; marquez-en d’abord comme terminés

@@ -291,6 +291,7 @@ time-too-far = { $days }日以内の日時を選んでください
 report-own-message = 自分のメッセージは報告できません
 report-needs-reason = 報告の理由を入力してください
 report-recipients-changed = その相手には報告を送れません。送信先を確認してください
+report-repeated = このメッセージはすでに報告済みです
 limit-reports = このチャットには未対応の報告が多すぎます。管理者に連絡してください
 limit-own-reports = 未対応の報告が{ $max }件あります。いずれかが対応されるまでお待ちください
 limit-reminders = リマインダーが{ $max }件あります。先にいくつかを完了にしてください

@@ -114,6 +114,30 @@ fn recipients_changed() -> Refusal {
     (ErrorReason::Conflict, reason)
 }
 
+/// Refuses a report if the same recipients already have one of this text from the requester. So a
+/// user can still report an edited message again, or turn to the administrators.
+fn check_not_repeated(
+    context: &RequestContext<'_>,
+    request: &ReportMessage,
+    text: &str,
+) -> Result<(), Refusal> {
+    let state = context.state();
+    let now_ms = context.clock_ms();
+    let is_repeated = state.open_reports().any(|earlier| {
+        earlier.reporter == context.account()
+            && message_of(&earlier) == request.message
+            && [request.recipients, Recipients::Both].contains(&earlier.route.recipients)
+            && state.evidence(&earlier).is_some_and(|evidence| evidence.text == text)
+            && !earlier.is_expired(now_ms)
+            && !is_returned(state, now_ms, &earlier)
+    });
+    if is_repeated {
+        let reason = text!("report-repeated", "you have already reported this message");
+        return Err((ErrorReason::Conflict, reason));
+    }
+    Ok(())
+}
+
 impl FeatureHandler for ReportMessage {
     const ACCESS: Access<Self> = Access::new(
         Scopes::ACCOUNT,
@@ -141,8 +165,6 @@ impl FeatureHandler for ReportMessage {
             return Err(recipients_changed());
         }
 
-        let register = registers::report(context.account(), free_subkey(context)?);
-
         // `find_choices` has found the message, and left it in `context.lookup`.
         let MessageLookup::Found(event) = context.lookup.clone() else { return Ok(()) };
 
@@ -165,6 +187,8 @@ impl FeatureHandler for ReportMessage {
         let text = reported_text(&event);
         evidence.text = &text[..text.floor_char_boundary(text_bytes_max)];
 
+        check_not_repeated(context, self, evidence.text)?;
+        let register = registers::report(reporter, free_subkey(context)?);
         let route = Route { room, author, recipients: self.recipients };
         context.change(register, &(route, Some((mid, evidence))))?;
         context.done();

@@ -255,13 +255,19 @@ fn both_sides_of_a_partition_file_and_close_reports() {
 #[test]
 fn limit_counts_one_users_open_reports_and_their_registers_are_reused() {
     let (mut cluster, [olga, _, bob, cid, dee]) = school();
-    let message = cluster.post_to_report(&cid, &room("lobby"), "rude words");
-    let request = report(message, Both, "unkind");
+    let messages: Vec<_> = (0..OWN_REPORTS_MAX)
+        .map(|_| cluster.post_to_report(&cid, &room("lobby"), "rude words"))
+        .collect();
+    let extra = cluster.post_to_report(&cid, &room("lobby"), "rude words");
     for _ in 0..3 {
-        (0..OWN_REPORTS_MAX).for_each(|_| cluster.succeeds(&dee, &request));
-        assert!(cluster.submit(&dee, &request).contains("10 open reports"));
-        cluster.succeeds(&bob, &report(message, Administrators, "unkind"));
-        cluster.succeeds(&olga, &CloseReports::new(message));
+        for message in &messages {
+            cluster.succeeds(&dee, &report(*message, Both, "unkind"));
+        }
+        assert!(cluster.submit(&dee, &report(extra, Both, "unkind")).contains("10 open reports"));
+        cluster.succeeds(&bob, &report(messages[0], Administrators, "unkind"));
+        for message in &messages {
+            cluster.succeeds(&olga, &CloseReports::new(*message));
+        }
         cluster.pass(10_000);
     }
     assert_eq!(
@@ -448,4 +454,18 @@ fn passing_on_refreshes_every_queue_that_it_changes() {
     let notified =
         followers.map(|user| !updates_of::<ReportsChanged>(&cluster.take(user)).is_empty());
     assert_eq!(notified, [true, true, true, false]);
+}
+
+#[test]
+fn message_is_reported_again_only_if_that_adds_something() {
+    let (mut cluster, [_, _, bob, cid, dee]) = school();
+    let message = cluster.post_to_report(&cid, &room("den"), "rude words");
+    cluster.succeeds(&dee, &report(message, Moderators, "unkind"));
+    let refusal = cluster.submit(&dee, &report(message, Moderators, "again"));
+    assert_eq!(refusal, "Conflict: you have already reported this message");
+
+    cluster.succeeds(&dee, &report(message, Administrators, "others"));
+    cluster.succeeds(&cid, &EditMessage::new(message, "ruder words".into()));
+    cluster.succeeds(&dee, &report(message, Moderators, "edited"));
+    assert_eq!(cluster.reported_reasons(&bob), ["unkind", "edited"]);
 }
