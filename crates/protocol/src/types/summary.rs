@@ -16,7 +16,7 @@ use super::file::Attachment;
 use super::id::AccountId;
 use super::markup::{self, TextSpan};
 use super::message_link;
-use super::translatable::{Arg, Text};
+use super::translatable::{Arg, Text, ToArg};
 
 use crate::text;
 
@@ -29,7 +29,7 @@ pub fn summarize(content: &Content<'_>, file: Option<&Attachment>, chars_max: us
     let excerpt = |text: &str| shorten(plain(text), chars_max);
     match content {
         Content::Text(text) => match file {
-            Some(file) => file_summary(file, &excerpt(text)),
+            Some(file) => file_summary(&file.name, &Arg::Bytes(file.size), &excerpt(text)),
             None => excerpt(text).into(),
         },
         Content::Poll(poll) => {
@@ -44,15 +44,17 @@ pub fn summarize(content: &Content<'_>, file: Option<&Attachment>, chars_max: us
     }
 }
 
-fn file_summary(file: &Attachment, caption: &str) -> Text {
-    let text = text!(
-        "push-file",
-        "[file: {name}, {size}] {caption}",
-        name = file.name,
-        size = Arg::Bytes(file.size),
-        caption
-    );
-    text.trimmed()
+fn file_summary(name: &str, size: &Arg, caption: &str) -> Text {
+    text!("push-file", "[file: {name}, {size}] {caption}", name, size = *size, caption).trimmed()
+}
+
+/// The summary of a file, given a text that starts with the file's label.
+fn parse_file_summary(english: &str) -> Option<Text> {
+    let rest = english.strip_prefix("[file: ")?;
+    let (label, caption) = rest.split_once("] ").or_else(|| Some((rest.strip_suffix(']')?, "")))?;
+    let (name, size) = label.rsplit_once(", ")?;
+    // The size was rounded, so it stays as it is written.
+    Some(file_summary(name, &size.to_arg(), caption))
 }
 
 fn poll_summary(poll: &str) -> Text {
@@ -82,14 +84,18 @@ fn alert_summary(title: &str, is_resolved: bool) -> Text {
 /// Makes a summary translatable again, given only its English. Some released fields, such as the
 /// text in a report, have no space for a translation code.
 ///
-/// Only the summaries of polls, forwards and calls are recognized. Any other text stays
+/// Only the summaries of files, polls, forwards and calls are recognized. Any other text stays
 /// untranslated.
 pub fn from_english(english: &str) -> Text {
     // Rebuild each kind of summary around the author's words, which follow the colon, and see which
     // gives this English. A `Text` compares with a string by its English.
     let words = english.split_once(": ").map_or("", |(_label, words)| words);
     let candidates = [poll_summary(words), forward_summary(words), call_summary()];
-    candidates.into_iter().find(|summary| *summary == english).unwrap_or_else(|| english.into())
+    candidates
+        .into_iter()
+        .chain(parse_file_summary(english))
+        .find(|summary| *summary == english)
+        .unwrap_or_else(|| english.into())
 }
 
 /// A text without its markup, and without the IDs in its links to messages.

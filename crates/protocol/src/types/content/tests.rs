@@ -107,3 +107,13 @@ proptest! {
         prop_assert_eq!(bytes_in(&event), to_bytes(&expected));
     }
 }
+
+#[test]
+fn label_of_a_file_becomes_translatable_again() {
+    for english in ["[file: a, b.png, 1.2 MB]", "[file: plan.pdf, 3 kB] see [1] first"] {
+        let summary = from_english(english);
+        assert_eq!(summary.code(), Some("push-file"));
+        assert_eq!(summary.to_string(), english);
+    }
+    assert_eq!(from_english("[file: unfinished").code(), None);
+}
