@@ -284,8 +284,7 @@ impl Reports {
                 reporter: render_user(reporter),
                 time_ms: *at_ms,
                 reason: reason.clone(),
-                // The server describes a poll, a forward or a call in English.
-                text: translate(&from_english(text)),
+                text: translate_copy(text),
             };
 
             // Reports about the same message share one item of the queue.
@@ -314,6 +313,14 @@ impl Reports {
         }
         Some(ReportsState { queue, choices: self.choices.clone(), filing: self.filing.clone() })
     }
+}
+
+/// Translates a report's copy of a message, in which the server has described a file, a poll, a
+/// forward or a call in English.
+fn translate_copy(text: &str) -> String {
+    let parts = text.splitn(2, reports::FORWARD_SEPARATOR);
+    let translated: Vec<String> = parts.map(|part| translate(&from_english(part))).collect();
+    translated.join(reports::FORWARD_SEPARATOR)
 }
 
 /// The model's name for a choice of recipients, if it has one.

@@ -25,6 +25,8 @@ pub const OWN_REPORTS_MAX: usize = 10;
 pub const REPORTS_MAX: usize = 2000;
 /// After how many days an open report expires.
 pub const REPORT_DAYS: u64 = 30;
+/// In the [text](Report::text) of a reported forward, this precedes the original's author and text.
+pub const FORWARD_SEPARATOR: &str = "\n\n> ";
 
 /// Who receives a report. The owner counts as an administrator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -11,8 +11,11 @@
 //!
 //! `access/reports.rs` decides who receives a report, and `state/reports.rs` reads the registers.
 
+mod copy;
+
 pub use chatty_protocol::features::moderation::reports::*;
 
+use self::copy::copy_message;
 use super::kick::check_kickable;
 use crate::chat::access::reports::{
     can_pass_on, choices as recipient_choices, eligible_administrators, eligible_moderators,
@@ -20,12 +23,11 @@ use crate::chat::access::reports::{
 };
 use crate::chat::access::{Permission, is_removed};
 use crate::chat::author::Author;
-use crate::chat::features::timeline::annotations::{authorize_deletion, find as find_message};
+use crate::chat::features::timeline::annotations::authorize_deletion;
 use crate::chat::features::{
     CommitContext, FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
-use crate::chat::message_lookup::MessageLookup;
 use crate::chat::registers::Trailing;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::chat::state::reports::{Evidence, Filing, OpenReport, Route};
@@ -42,24 +44,18 @@ use crate::wire::session::ErrorReason;
 /// name, the route and some IDs.
 const HEADER_BYTES_MAX: usize = 300;
 
-/// The recipients from which the requester can choose for a report of this message. `None` means
-/// that the caller must not respond, because the request runs again once the message has been read
-/// from disk.
+/// The recipients from which the requester can choose for a report of this message.
 fn find_choices(
-    context: &mut RequestContext<'_>,
+    context: &RequestContext<'_>,
     message: Identity,
-) -> Result<Option<Vec<Recipients>>, Refusal> {
+) -> Result<Vec<Recipients>, Refusal> {
     if context.state().is_author(context.account(), message.account) {
         return Err((
             ErrorReason::Invalid,
             text!("report-own-message", "you can't report your own message"),
         ));
     }
-    let found = find_message(context, message)?;
-    if found.is_none() {
-        return Ok(None);
-    }
-    Ok(Some(recipient_choices(context.state(), context.clock_ms(), context.account(), message)))
+    Ok(recipient_choices(context.state(), context.clock_ms(), context.account(), message))
 }
 
 impl FeatureHandler for GetReportRecipients {
@@ -71,7 +67,8 @@ impl FeatureHandler for GetReportRecipients {
     const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let Some(choices) = find_choices(context, self.message)? else { return Ok(()) };
+        let choices = find_choices(context, self.message)?;
+        let Some(_) = copy_message(context, self.message)? else { return Ok(()) };
         context.respond::<Self>(&ReportRecipients::new(self.message, choices));
         Ok(())
     }
@@ -160,13 +157,11 @@ impl FeatureHandler for ReportMessage {
             ));
         }
 
-        let Some(choices) = find_choices(context, self.message)? else { return Ok(()) };
+        let choices = find_choices(context, self.message)?;
+        let Some(copy) = copy_message(context, self.message)? else { return Ok(()) };
         if !choices.contains(&self.recipients) {
             return Err(recipients_changed());
         }
-
-        // `find_choices` has found the message, and left it in `context.lookup`.
-        let MessageLookup::Found(event) = context.lookup.clone() else { return Ok(()) };
 
         let state = context.state();
         let now_ms = context.clock_ms();
@@ -180,11 +175,11 @@ impl FeatureHandler for ReportMessage {
 
         // The report must fit in one event, so measure the evidence without the text, and cut the
         // text to the space that is left. Only the very longest texts lose their end.
-        let access = event.access_dependencies();
+        let access = copy.access;
         let mut evidence = Evidence { reason, text: "", access, filing: Trailing::of(filing) };
         let evidence_bytes_max = BODY_BYTES_MAX - HEADER_BYTES_MAX;
         let text_bytes_max = evidence_bytes_max.saturating_sub(to_bytes(&evidence).len());
-        let text = reported_text(&event);
+        let text = copy.text;
         evidence.text = &text[..text.floor_char_boundary(text_bytes_max)];
 
         check_not_repeated(context, self, evidence.text)?;
@@ -194,22 +189,6 @@ impl FeatureHandler for ReportMessage {
         context.done();
         Ok(())
     }
-}
-
-/// The text of a message for a report. The labels of an app's buttons and other controls follow in
-/// brackets, one to a line, because the reporter could read those too.
-fn reported_text(event: &crate::types::event::Event) -> String {
-    let mut text = event.readable_text().unwrap_or_default();
-    let details = event.details();
-    let layout = details.extensions.layout();
-    let labels = match &layout {
-        Some(layout) => layout.control_labels(),
-        None => details.buttons.iter().map(|button| button.label.as_str()).collect(),
-    };
-    for label in labels {
-        text.extend(["\n[", label, "]"]);
-    }
-    text
 }
 
 /// The message that a report is about.

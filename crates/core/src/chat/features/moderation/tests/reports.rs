@@ -22,9 +22,10 @@ use crate::chat::features::{Kick, Role};
 use crate::chat::registers::{REPORT, Trailing};
 use crate::chat::state::reports::{Evidence, Filing};
 use crate::chat::tests::cluster::{Cluster, User, updates_of};
+use crate::types::content::forward_text;
 use crate::types::event::{Identity, Rank, TEXT_BYTES_MAX};
 use crate::types::id::{EventId, RoomId};
-use crate::types::to_bytes;
+use crate::types::{message_link, to_bytes};
 use crate::wire::session::Target;
 
 /// The [`team`], and cid and dee, who are in both of bob's rooms.
@@ -468,4 +469,28 @@ fn message_is_reported_again_only_if_that_adds_something() {
     cluster.succeeds(&cid, &EditMessage::new(message, "ruder words".into()));
     cluster.succeeds(&dee, &report(message, Moderators, "edited"));
     assert_eq!(cluster.reported_reasons(&bob), ["unkind", "edited"]);
+}
+
+#[test]
+fn copy_of_a_forward_has_the_original_if_the_reporter_can_read_it() {
+    let (mut cluster, [olga, ada, bob, cid, dee]) = school();
+    let original = cluster.post_to_report(&cid, &room("den"), "rude words");
+    let text = forward_text("look", &message_link::url("https://chat.example", original));
+    let forward = cluster.post_to_report(&cid, &room("lobby"), &text);
+
+    // Only Dee is in the original's room.
+    cluster.succeeds(&dee, &report(forward, Both, "unkind"));
+    cluster.succeeds(&ada, &report(forward, Both, "odd"));
+    for message in [original, forward] {
+        cluster.succeeds(&cid, &DeleteMessage::new(message));
+    }
+    let texts: Vec<_> = cluster.queue(&bob).into_iter().map(|report| report.text).collect();
+    assert_eq!(
+        texts,
+        ["Forwarded a message: look\n\n> cid: rude words", "Forwarded a message: look"]
+    );
+
+    cluster.succeeds(&olga, &CloseReports::new(forward));
+    cluster.converged();
+    assert!(!cluster.is_stored("rude words"));
 }
