@@ -1545,6 +1545,8 @@ author: Author,
 room: string | null,
 /** Its reports. */
 reports: Array<ReportSummary>,
+/** Its file, or that of the message that it forwards, if its reports keep one. */
+file: FileSummary | null,
 /** Whether it is known to be deleted. */
 is_deleted: boolean,
 /** Whether the user can go to it. */

@@ -11,6 +11,7 @@
 //! The front end names a message by its link, and the protocol by its [`Identity`].
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use chatty_protocol::client::{ClientRequest, Failure};
 use chatty_protocol::event::Identity;
@@ -28,8 +29,8 @@ use chatty_protocol::types::summary::from_english;
 
 use crate::messages::{Messages, link};
 use crate::model::{
-    Author, ReportAction, ReportRecipients, ReportSummary, ReportedMessage, ReportsState,
-    RequestStatus,
+    Author, FileStatus, FileSummary, ReportAction, ReportRecipients, ReportSummary,
+    ReportedMessage, ReportsState, RequestStatus,
 };
 use crate::requests::{ReportRequest, RequestPurpose};
 use crate::session::{NO_CONVERSATION, Session};
@@ -55,6 +56,10 @@ pub(crate) struct Reports {
     /// The returned reports of the list that is being loaded. A server sends them ahead of the
     /// list, so they wait here, and replace `returned` when the list arrives.
     next_returned: Vec<reports::ReportReturned>,
+    /// What else the server has said about the queue's messages.
+    details: Vec<reports::ReportDetails>,
+    /// The details of the list that is being loaded, which wait like `next_returned`.
+    next_details: Vec<reports::ReportDetails>,
     /// The queue's messages that the user has deleted. They are recorded here because the user may
     /// not be in the room, where the deletion would show.
     deleted: BTreeSet<Identity>,
@@ -114,6 +119,9 @@ impl Reports {
                 .retain(|message| list.reports.iter().any(|report| report.message == *message));
             self.queue_reports = Some(list.reports);
             self.returned = std::mem::take(&mut self.next_returned);
+            self.details = std::mem::take(&mut self.next_details);
+        } else if let Some(details) = reports::ReportDetails::read(update) {
+            self.next_details.push(details);
         } else if let Some(returned) = reports::ReportReturned::read(update) {
             self.next_returned.push(returned);
         } else if let Some(recipients) = reports::ReportRecipients::read(update) {
@@ -293,7 +301,10 @@ impl Reports {
                 continue;
             }
 
-            let is_deleted = self.deleted.contains(message) || messages.deleted().contains(message);
+            let details = self.details.iter().find(|details| details.message == *message);
+            let is_deleted = details.is_some_and(|details| details.is_deleted)
+                || self.deleted.contains(message)
+                || messages.deleted().contains(message);
             let returned = self.returned.iter().find(|returned| returned.message == *message);
             let failed = self.failed_action.as_ref().filter(|failed| failed.message == *message);
             queue.push(ReportedMessage {
@@ -301,6 +312,7 @@ impl Reports {
                 author: render_user(author),
                 room: context.room_name.clone(),
                 reports: vec![summary],
+                file: details.and_then(render_file),
                 is_deleted,
                 can_open: context.can_read && !is_deleted,
                 can_delete: context.can_delete && !is_deleted,
@@ -313,6 +325,15 @@ impl Reports {
         }
         Some(ReportsState { queue, choices: self.choices.clone(), filing: self.filing.clone() })
     }
+}
+
+/// The file that the reports about a message keep.
+fn render_file(details: &reports::ReportDetails) -> Option<FileSummary> {
+    let (attachment, ticket) = details.file.clone()?;
+    let mut file = FileSummary::new(Arc::new(attachment));
+    file.ticket = Some(ticket);
+    file.state = FileStatus::Stored;
+    Some(file)
 }
 
 /// Translates a report's copy of a message, in which the server has described a file, a poll, a

@@ -15,12 +15,13 @@ use chatty_protocol::features::profiles::ImageId;
 use super::Replica;
 use crate::bugs::bug;
 use crate::chat::features::admin::file_status::describe_lost_files;
+use crate::chat::features::moderation::reports;
 use crate::chat::features::profiles::images;
 use crate::chat::features::timeline::files::authorize_transfer;
 use crate::chat::features::timeline::whole_notes;
 use crate::node::files::FileLedger;
 use crate::types::event::Identity;
-use crate::types::file::{Absence, FileState};
+use crate::types::file::{Absence, Attachment, FileState};
 use crate::types::file_ticket::FileTicket;
 use crate::types::id::EventId;
 use crate::types::time::Now;
@@ -62,6 +63,20 @@ impl Replica {
     /// event with [`crate::store::files::look_up`], and checks it with [`Self::is_replicated`].
     pub fn take_removed_files(&mut self) -> Vec<Identity> {
         self.node.broadcast.files.take_removed()
+    }
+
+    /// Whether an open report keeps a message's file. The driver must not delete such a file,
+    /// even if the message was deleted.
+    #[doc(hidden)]
+    pub fn is_file_reported(&self, now: Now, message: Identity) -> bool {
+        reports::files::is_kept(&self.chat.state, self.time_ms(now), message)
+    }
+
+    /// The description of a ticket's file, if its holder may download it because they have a report
+    /// about it. They need no access to the message, which may have been deleted.
+    #[doc(hidden)]
+    pub fn reported_file(&self, now: Now, ticket: &FileTicket) -> Option<Attachment> {
+        reports::files::reported_file(&self.chat, &self.node, self.time_ms(now), ticket)
     }
 
     /// Whether an event is on the disks of a majority of the voters.

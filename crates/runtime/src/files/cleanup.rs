@@ -24,7 +24,8 @@ const CHANGE_WAIT_MAX: Duration = Duration::from_secs(2);
 enum OrphanOutcome {
     /// The file is no longer an orphan: it was deleted, or its message is live after all.
     Resolved,
-    /// Its message is unknown, or the removal is not replicated yet. The next pass checks again.
+    /// Its message is unknown, the removal is not replicated yet, or a report keeps the file. The
+    /// next pass checks again.
     Undecided,
 }
 
@@ -89,9 +90,10 @@ impl Files {
         };
 
         let inbox = &self.0.services.inbox;
-        let answer = inbox.request(move |replica, _| replica.is_replicated(removal_event)).await;
-        let is_replicated = answer.unwrap_or(false);
-        if !is_replicated {
+        let can_delete = inbox.request(move |replica, now| {
+            replica.is_replicated(removal_event) && !replica.is_file_reported(now, message)
+        });
+        if can_delete.await != Some(true) {
             return Ok(OrphanOutcome::Undecided);
         }
 

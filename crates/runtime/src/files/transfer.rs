@@ -98,6 +98,13 @@ impl Files {
             replica.authorize_transfer(now, &ticket, timeline_entry.as_ref())
         });
         let authorized = check.await.ok_or_else(stopping)?;
+
+        let is_live = matches!(lookup, FileLookup::Live(..));
+        if (authorized.is_err() || !is_live)
+            && let Some(transfer) = self.open_reported(ticket, &lookup, &file).await?
+        {
+            return Ok(transfer);
+        }
         authorized?;
 
         match lookup {
@@ -110,6 +117,31 @@ impl Files {
             )),
             FileLookup::Unknown => Err(unavailable("this server does not have the file's message")),
         }
+    }
+
+    /// Opens a file that a report keeps, if the ticket's bearer has that report in their queue.
+    async fn open_reported(
+        &self,
+        ticket: FileTicket,
+        lookup: &FileLookup,
+        file: &Arc<StoredFile>,
+    ) -> Result<Option<Transfer>, TransferRefusal> {
+        let inbox = &self.0.services.inbox;
+        let reported = inbox.request(move |replica, now| replica.reported_file(now, &ticket)).await;
+        let Some(attachment) = reported.ok_or_else(stopping)? else { return Ok(None) };
+        let attachment = Arc::new(attachment);
+
+        match lookup {
+            FileLookup::Live(_, current) if **current == *attachment => {}
+            FileLookup::Live(..) | FileLookup::Unknown => return Ok(None),
+            // Only the file of a live message has been loaded.
+            FileLookup::Deleted(_) => {
+                let stored = Arc::clone(file);
+                let description = Arc::clone(&attachment);
+                self.blocking(move |_| stored.load(&description)).await.map_err(unavailable)?;
+            }
+        }
+        Ok(Some(Transfer { files: self.clone(), ticket, attachment, file: Arc::clone(file) }))
     }
 
     /// Verifies and stores a part, if the disk has space.

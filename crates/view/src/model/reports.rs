@@ -10,7 +10,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Author, RequestStatus};
+use super::{Author, FileSummary, RequestStatus};
 
 /// The reports that the user has received, and the one that they are writing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -53,6 +53,8 @@ pub struct ReportedMessage {
     pub room: Option<String>,
     /// Its reports.
     pub reports: Vec<ReportSummary>,
+    /// Its file, or that of the message that it forwards, if its reports keep one.
+    pub file: Option<FileSummary>,
     /// Whether it is known to be deleted.
     pub is_deleted: bool,
     /// Whether the user can go to it.

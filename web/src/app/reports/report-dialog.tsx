@@ -77,7 +77,7 @@ export function ReportDialog({ current, reports: { choices, filing }, onClose }:
       <p role="status">
         {t(RECIPIENTS[recipients])} {t("report-privacy")}
       </p>
-      {hasMoreThanText && <p>{t("report-text-only")}</p>}
+      {hasMoreThanText && <p>{t("report-includes-attached")}</p>}
       {(isDeleted || isEdited) && (
         <p class="warning" role="alert">
           {t(isDeleted ? "report-was-deleted" : "report-was-edited")}

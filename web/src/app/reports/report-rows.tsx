@@ -2,13 +2,38 @@
 
 import { Fragment, type JSX } from "preact";
 import { t, tx } from "../../i18n";
-import type { ReportAction, ReportedMessage, ReportsState } from "../../types";
+import type { FileSummary, ReportAction, ReportedMessage, ReportsState } from "../../types";
 import { AuthorName } from "../components/author-name";
 import { ConfirmButton } from "../components/confirm";
+import { useDownload } from "../files/downloads";
+import { FileIcon, FileName } from "../files/file-parts";
+import { useFiles } from "../files/files";
 import { useNavigation } from "../navigation";
 import { usePeople } from "../people/use-people";
 import { useAfterRender } from "../util/hooks";
 import { formatDateTime, formatIso, formatTimeOrDay } from "../util/time-format";
+
+/** A reported file may be offensive, so it has no preview. */
+function ReportedFile({ file }: { file: FileSummary }): JSX.Element {
+  const { downloads } = useFiles();
+  const download = useDownload(downloads, file.hash);
+  return (
+    <p>
+      <button
+        class="secondary"
+        aria-busy={download?.error === null}
+        onClick={() => void downloads.start(file)}
+      >
+        <FileIcon name="download" /> <FileName name={file.name} />
+      </button>{" "}
+      {download?.error && (
+        <span class="warning" role="alert">
+          {download.error}
+        </span>
+      )}
+    </p>
+  );
+}
 
 function ReportRow({ item, now }: { item: ReportedMessage; now: number }): JSX.Element {
   const { act, go } = useNavigation();
@@ -43,6 +68,7 @@ function ReportRow({ item, now }: { item: ReportedMessage; now: number }): JSX.E
           </p>
         </Fragment>
       ))}
+      {item.file && <ReportedFile file={item.file} />}
       {item.is_returned && (
         <p class="warning">
           {t("report-returned")} {t(item.can_pass_on ? "report-pass-on-hint" : "report-to-nobody")}

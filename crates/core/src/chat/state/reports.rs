@@ -13,6 +13,8 @@ use serde::{Deserialize, Serialize};
 
 use super::ReplicatedState;
 use crate::chat::registers::{self, REPORT, Trailing};
+use crate::types::event::Identity;
+use crate::types::file::Attachment;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, EventId, Mid, RoomId, ServerName};
 
@@ -57,6 +59,9 @@ pub(crate) struct Filing {
     pub(crate) moderators: Vec<AccountId>,
     /// The only users who can ever receive it as administrators, also once it is passed on.
     pub(crate) administrators: Vec<AccountId>,
+    /// The file that servers keep while the report is open, and the message that it belongs to:
+    /// the reported one, or the one that it forwards.
+    pub(crate) file: Option<(Identity, Attachment)>,
 }
 
 /// A report that has not been closed. `reporter` and `subkey` identify its register.

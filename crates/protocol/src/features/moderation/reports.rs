@@ -13,6 +13,7 @@ use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
 use crate::types::event::Identity;
+use crate::types::file::Attachment;
 use crate::types::id::AccountId;
 
 /// The first minor version of servers that has reports.
@@ -82,7 +83,7 @@ pub struct ReportMessage {
 /// Lists the open reports that the user has received.
 ///
 /// - Response: `Reports` (138), then `Done`.
-#[request(212, Reads, response = Reports, also = ReportReturned)]
+#[request(212, Reads, response = Reports, also = ReportReturned, also = ReportDetails)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ListReports {}
@@ -174,4 +175,19 @@ pub struct ReportReturned {
 pub struct PassOnReport {
     /// The message.
     pub message: Identity,
+}
+
+/// Says what else is known about a reported message. One of these precedes [`Reports`] for each
+/// message in it that was deleted, or whose reports keep a file.
+#[update(170)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct ReportDetails {
+    /// The message.
+    pub message: Identity,
+    /// Whether the message was deleted.
+    pub is_deleted: bool,
+    /// The file of the message, or of the message that it forwards, with a ticket to download it.
+    /// The ticket works for 12 hours, unless the report leaves the user's queue earlier.
+    pub file: Option<(Attachment, String)>,
 }

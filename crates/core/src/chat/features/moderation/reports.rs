@@ -12,8 +12,11 @@
 //! `access/reports.rs` decides who receives a report, and `state/reports.rs` reads the registers.
 
 mod copy;
+pub(crate) mod files;
 
 pub use chatty_protocol::features::moderation::reports::*;
+
+use std::collections::BTreeSet;
 
 use self::copy::copy_message;
 use super::kick::check_kickable;
@@ -28,6 +31,7 @@ use crate::chat::features::{
     CommitContext, FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::message_lookup::MessageLookup;
 use crate::chat::registers::Trailing;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::chat::state::reports::{Evidence, Filing, OpenReport, Route};
@@ -35,6 +39,8 @@ use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::text;
 use crate::types::event::{BODY_BYTES_MAX, Identity};
+use crate::types::file::Attachment;
+use crate::types::file_ticket::FileTicket;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Now;
 use crate::types::to_bytes;
@@ -43,6 +49,10 @@ use crate::wire::session::ErrorReason;
 /// The maximum size in bytes of what a report's event holds besides its evidence: the reporter's
 /// name, the route and some IDs.
 const HEADER_BYTES_MAX: usize = 300;
+
+/// For how many of the oldest reports in a queue the disk is asked whether their message was
+/// deleted.
+const LOOKUPS_MAX: usize = 100;
 
 /// The recipients from which the requester can choose for a report of this message.
 fn find_choices(
@@ -166,7 +176,10 @@ impl FeatureHandler for ReportMessage {
         let state = context.state();
         let now_ms = context.clock_ms();
         let reporter = context.account();
+        let file =
+            copy.file.filter(|(message, file)| files::has_space_for(state, now_ms, *message, file));
         let filing = Filing {
+            file,
             at_ms: now_ms,
             includes_moderators: self.recipients != Recipients::Administrators,
             moderators: eligible_moderators(state, now_ms, reporter, self.message),
@@ -279,6 +292,35 @@ fn requester_powers(
     powers
 }
 
+/// The messages in a queue that were deleted. `None` means that the caller must not respond, because
+/// the request runs again once the disk has been read.
+fn find_deleted(context: &mut RequestContext<'_>, queue: &[OpenReport]) -> Option<Vec<Identity>> {
+    if let MessageLookup::Several(entries) = &context.lookup {
+        // Only a deleted message is read as an update.
+        let deletions = entries.iter().filter_map(|entry| entry.event.update());
+        return Some(deletions.map(|update| update.message).collect());
+    }
+    if queue.is_empty() {
+        return Some(Vec::new());
+    }
+    context.look_up_all(queue.iter().take(LOOKUPS_MAX).map(message_of).collect());
+    None
+}
+
+/// The file that a queue's reports about a message keep, with a ticket for the requester.
+fn kept_file(
+    context: &RequestContext<'_>,
+    queue: &[OpenReport],
+    message: Identity,
+) -> Option<(Attachment, String)> {
+    let (file_message, file) = queue
+        .iter()
+        .filter(|report| message_of(report) == message)
+        .find_map(|report| context.state().filing(report)?.file)?;
+    let ticket = FileTicket::new(context.bearer(), file_message, context.clock_ms());
+    Some((file, ticket.seal(context.token_key())))
+}
+
 impl FeatureHandler for ListReports {
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
     const COST: u64 = cost::READ;
@@ -289,6 +331,7 @@ impl FeatureHandler for ListReports {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let queue = requester_queue(context);
+        let Some(deleted) = find_deleted(context, &queue) else { return Ok(()) };
 
         // The response has the oldest reports, as many as fit in one page.
         let mut page = Vec::new();
@@ -299,6 +342,15 @@ impl FeatureHandler for ListReports {
                 break;
             }
             page.push(report);
+        }
+
+        let messages: BTreeSet<Identity> = page.iter().map(|report| report.message).collect();
+        for message in messages {
+            let file = kept_file(context, &queue, message);
+            let is_deleted = deleted.contains(&message);
+            if is_deleted || file.is_some() {
+                context.answer(ReportDetails::new(message, is_deleted, file).to_item());
+            }
         }
         let reports = Reports::new(page);
 

@@ -10,6 +10,7 @@ use crate::chat::message_lookup::MessageLookup;
 use crate::text;
 use crate::types::content::Kind;
 use crate::types::event::{Event, Identity};
+use crate::types::file::Attachment;
 use crate::types::id::EventId;
 use crate::wire::session::ErrorReason;
 
@@ -19,6 +20,8 @@ pub(crate) struct MessageCopy {
     pub(super) text: String,
     /// The removals that a server must know of before it shows the text.
     pub(super) access: Vec<EventId>,
+    /// The file, and the message that it belongs to.
+    pub(super) file: Option<(Identity, Attachment)>,
 }
 
 /// Copies a message. `None` means that the caller must not respond, because the request runs again
@@ -65,7 +68,18 @@ fn copy_of(context: &RequestContext<'_>, event: &Event, original: Option<&Event>
         text.extend([FORWARD_SEPARATOR, author.as_str(), ": ", forwarded.as_str()]);
         access.extend(original.access_dependencies());
     }
-    MessageCopy { text, access }
+    MessageCopy { text, access, file: downloadable_file(context, original.unwrap_or(event)) }
+}
+
+/// A message's file, if the requester can download it.
+fn downloadable_file(
+    context: &RequestContext<'_>,
+    event: &Event,
+) -> Option<(Identity, Attachment)> {
+    let message = event.identity()?;
+    let file = event.details().file?;
+    context.authorize_conversation(message.room, Permission::Download).ok()?;
+    Some((message, *file))
 }
 
 /// The text of a message for a report. The labels of an app's buttons and other controls follow in

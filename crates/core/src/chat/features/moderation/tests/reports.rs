@@ -11,12 +11,13 @@ use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::reports::Recipients::{Administrators, Both, Moderators};
 use crate::chat::features::moderation::reports::{
     CloseReports, GetReportRecipients, ListReports, OWN_REPORTS_MAX, PassOnReport,
-    REASON_BYTES_MAX, Recipients, Report, ReportMessage, ReportRecipients, ReportReturned, Reports,
-    ReportsChanged,
+    REASON_BYTES_MAX, Recipients, Report, ReportDetails, ReportMessage, ReportRecipients,
+    ReportReturned, Reports, ReportsChanged,
 };
 use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
 use crate::chat::features::timeline::conversations::FollowAccount;
+use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Kick, Role};
 use crate::chat::registers::{REPORT, Trailing};
@@ -24,9 +25,11 @@ use crate::chat::state::reports::{Evidence, Filing};
 use crate::chat::tests::cluster::{Cluster, User, updates_of};
 use crate::types::content::forward_text;
 use crate::types::event::{Identity, Rank, TEXT_BYTES_MAX};
+use crate::types::file::{Attachment, PieceHashes};
+use crate::types::file_ticket::{Bearer, FileTicket};
 use crate::types::id::{EventId, RoomId};
 use crate::types::{message_link, to_bytes};
-use crate::wire::session::Target;
+use crate::wire::session::{Level, Send, Target};
 
 /// The [`team`], and cid and dee, who are in both of bob's rooms.
 fn school() -> (Cluster, [User; 5]) {
@@ -54,6 +57,10 @@ fn report(message: Identity, recipients: Recipients, reason: &str) -> ReportMess
 impl Cluster {
     pub(crate) fn post_to_report(&mut self, user: &User, to: &Target, text: &str) -> Identity {
         self.send(user, to, text);
+        self.newest_message_of(user)
+    }
+
+    fn newest_message_of(&self, user: &User) -> Identity {
         let messages = self.servers.disks[user.server].keys.keys();
         let own =
             messages.filter(|message| message.account == user.account && !message.is_of_change());
@@ -493,4 +500,40 @@ fn copy_of_a_forward_has_the_original_if_the_reporter_can_read_it() {
     cluster.succeeds(&olga, &CloseReports::new(forward));
     cluster.converged();
     assert!(!cluster.is_stored("rude words"));
+}
+
+#[test]
+fn file_outlives_its_message_for_the_recipients_until_the_report_is_closed() {
+    let (mut cluster, [olga, ada, bob, cid, dee]) = school();
+    let file = Attachment::new("rude.jpg", 4, b"rude", &PieceHashes::of(b"rude"));
+    cluster.request(&cid, |request, mid| {
+        let text = file.text_with("");
+        let send = Send { request, to: room("den"), mid, text, level: Level::Stored };
+        SendFile::request(send, None, file.clone())
+    });
+    let message = cluster.newest_message_of(&cid);
+    cluster.succeeds(&dee, &report(message, Administrators, "unkind"));
+    cluster.succeeds(&cid, &DeleteMessage::new(message));
+
+    cluster.succeeds(&ada, &ListReports::default());
+    let details = cluster.update::<ReportDetails>();
+    assert!(details.is_deleted);
+    assert_eq!(details.file.unwrap().0, file);
+
+    // Whether a server keeps the file, and who can download it there.
+    let access = |cluster: &Cluster| {
+        let now = cluster.servers.now;
+        let replica = cluster.servers.replicas[0].as_ref().unwrap();
+        let can_download = [&ada, &bob, &cid, &dee].map(|user| {
+            let ticket = FileTicket::new(Bearer::User(user.account, None), message, now.wall_ms);
+            replica.reported_file(now, &ticket).as_ref() == Some(&file)
+        });
+        (replica.is_file_reported(now, message), can_download)
+    };
+    assert_eq!(access(&cluster), (true, [true, false, false, false]));
+
+    cluster.succeeds(&olga, &CloseReports::new(message));
+    cluster.converged();
+    assert_eq!(access(&cluster), (false, [false; 4]));
+    assert!(!cluster.is_stored("rude.jpg"));
 }
