@@ -120,6 +120,8 @@ pub(crate) struct Chat {
     pub(crate) restrictions: Restrictions,
     /// A hash of the network address at which each account was last seen, against ban evasion.
     pub(crate) addresses: Addresses,
+    /// What this server remembers about the users who write or follow reports.
+    pub(crate) reporters: sessions::reporters::Reporters,
     /// Who has used each invitation.
     pub(crate) invitations: InvitationUses,
     /// Each server's TCP addresses for clients, and the address of its web app.
@@ -163,6 +165,7 @@ impl Chat {
 
         Self {
             invitations: InvitationUses::of(&state),
+            reporters: sessions::reporters::Reporters::default(),
             pushes: Pushes::load(&state, loaded, now.time),
             emails: email::Emails::load(&state, now.time),
             retention: RetentionState::new(node, &state, now),

@@ -26,6 +26,7 @@
 //!   and send queues
 
 pub(crate) mod auth;
+pub(crate) mod reporters;
 pub(crate) mod request;
 pub(crate) mod context;
 pub(crate) mod rooms;

@@ -361,6 +361,7 @@ impl FeatureHandler for ListReports {
             let has_administrator = can_pass_on(context.state(), context.clock_ms(), report);
             let returned = ReportReturned::new(message_of(report), has_administrator);
             context.answer(returned.to_item());
+            context.note_listed_as_returned(report);
         }
         context.respond::<Self>(&reports);
         Ok(())

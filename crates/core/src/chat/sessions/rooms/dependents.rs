@@ -123,7 +123,7 @@ impl Chat {
             }
 
             // The report may have returned to its reporter, or have found a recipient again. A
-            // reporter who can't see the event is told only if the report is with them now.
+            // reporter who can't see the event is told only if the report is or was with them.
             let reporter_sessions = self.sessions.followers_of(report.reporter);
             if reporter_sessions.is_empty() {
                 continue;
@@ -132,7 +132,8 @@ impl Chat {
                 Reach::Room(_) => self.state.is_member(room, report.reporter),
                 Reach::Chat => !self.state.is_external(report.reporter),
             };
-            if reporter_sees_event || is_returned(&self.state, now_ms, &report) {
+            let was_returned = self.reporters.take_listed_as_returned(&report);
+            if reporter_sees_event || was_returned || is_returned(&self.state, now_ms, &report) {
                 sessions.extend(reporter_sessions);
             }
         }

@@ -537,3 +537,20 @@ fn file_outlives_its_message_for_the_recipients_until_the_report_is_closed() {
     assert_eq!(access(&cluster), (false, [false; 4]));
     assert!(!cluster.is_stored("rude.jpg"));
 }
+
+#[test]
+fn reporter_who_cannot_see_the_cause_is_told_that_a_returned_report_has_left() {
+    let (mut cluster, [_, _, bob, cid, dee]) = school();
+    cluster.set_rank_in_den(&bob, "cid", Rank::Op);
+    let message = cluster.post_to_report(&bob, &room("den"), "rude words");
+    cluster.succeeds(&dee, &report(message, Moderators, "unkind"));
+    cluster.succeeds(&dee, &FollowAccount {});
+    cluster.succeeds(&bob, &ban("den", "dee"));
+    cluster.set_rank_in_den(&bob, "cid", Rank::Member);
+    assert_eq!(cluster.reported_reasons(&dee), ["unkind"]);
+
+    cluster.set_rank_in_den(&bob, "cid", Rank::Op);
+    assert_eq!(updates_of::<ReportsChanged>(&cluster.take(&dee)).len(), 1);
+    assert_eq!(cluster.queue(&dee), []);
+    assert_eq!(cluster.reported_reasons(&cid), ["unkind"]);
+}
