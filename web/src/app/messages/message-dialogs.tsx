@@ -36,7 +36,7 @@ export function MessageDialogs(props: Props) {
   const { open, conversation, snapshot, session, actions, onClose } = props;
   const people = usePeople();
   const entry = [...conversation.entries, ...threadEntries(conversation)].find(({ id }) => id === open.entry);
-  // The message may be deleted while its dialog is open. A report's dialog stays, to say so.
+  // The message may be deleted while its dialog is open. A report's dialog stays, because it can still be sent.
   useEffect(() => {
     if (!entry && open.kind !== "report") onClose();
   }, [entry === undefined]);

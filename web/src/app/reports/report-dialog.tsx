@@ -23,7 +23,7 @@ const RECIPIENTS: Record<ReportRecipients, string> = {
 const focus = (element: HTMLElement | null) => element?.focus();
 
 interface Props {
-  /** The message as it is now. Its author may edit or delete it while the dialog is open. */
+  /** The message as it is now. The dialog and the report keep it as it was when the dialog opened. */
   current: TimelineEntry | undefined;
   reports: ReportsState;
   onClose: () => void;
@@ -32,8 +32,6 @@ interface Props {
 export function ReportDialog({ current, reports: { choices, filing }, onClose }: Props): JSX.Element {
   const { act } = useNavigation();
   const [entry] = useState(current);
-  const isDeleted = current === undefined || current.is_placeholder;
-  const isEdited = entry && current && summaryOf(current) !== summaryOf(entry);
   const hasMoreThanText = Boolean(entry?.file) || entry?.quotation?.is_forward === true;
   const [reason, setReason] = useState("");
   const [avoidsModerators, setAvoidsModerators] = useState(false);
@@ -46,7 +44,7 @@ export function ReportDialog({ current, reports: { choices, filing }, onClose }:
   const isPending = filing === "pending";
   const submit = (event: Event) => {
     event.preventDefault();
-    if (!recipients || isPending || isDeleted) return;
+    if (!recipients || isPending) return;
     setSent(true);
     act({ reports: { file: [recipients, reason] } });
   };
@@ -78,12 +76,7 @@ export function ReportDialog({ current, reports: { choices, filing }, onClose }:
         {t(RECIPIENTS[recipients])} {t("report-privacy")}
       </p>
       {hasMoreThanText && <p>{t("report-includes-attached")}</p>}
-      {(isDeleted || isEdited) && (
-        <p class="warning" role="alert">
-          {t(isDeleted ? "report-was-deleted" : "report-was-edited")}
-        </p>
-      )}
-      <button class="primary" aria-disabled={isPending || isDeleted}>
+      <button class="primary" aria-disabled={isPending}>
         {isPending ? t("app-please-wait") : t("report-send")}
       </button>
     </form>

@@ -122,7 +122,7 @@ test("the menu offers only what is allowed, and closes if its message is deleted
   await page.getByRole("dialog").waitFor({ state: "detached" });
 });
 
-test("a report keeps the text that the reporter saw, and says when that is edited or deleted", async () => {
+test("a report keeps the text that the reporter saw, and can be sent after that is edited or deleted", async () => {
   const page = await chatty.open(DISCUSSION);
   const id = await idOf(message(page, "dinner is at"));
   await clickAction(message(page, "dinner is at"), "More actions");
@@ -131,11 +131,13 @@ test("a report keeps the text that the reporter saw, and says when that is edite
   await dialog.getByRole("textbox").fill("It is too early");
 
   await update(page, { entries: { [id]: { text: [{ text: "have a nice day" }], rich_text: null } } });
-  await dialog.getByText("has just been edited").waitFor();
+  await page.getByText("have a nice day").waitFor({ state: "attached" });
   await update(page, { entries: { [id]: null } });
-  await dialog.getByText("has just been deleted").waitFor();
+  await page.getByText("have a nice day").waitFor({ state: "detached" });
   expect(await dialog.locator(".quote").textContent()).toContain("dinner is at");
   expect(await dialog.getByRole("textbox").inputValue()).toBe("It is too early");
+  await button(page, "Send report").click();
+  expect(await sentActions(page)).toContainEqual({ reports: { file: [expect.any(String), "It is too early"] } });
 });
 
 test("a reply shows its parent in the composer, and its quote leads there", async () => {

@@ -43,6 +43,9 @@ pub enum Recipients {
 
 /// Asks who could receive a report about a message.
 ///
+/// If the user then files the report at the same server within 30 minutes, it has the message's
+/// text as it is now, even if the message is edited or deleted in between.
+///
 /// - Response: `ReportRecipients` (137), then `Done`.
 #[request(210, Reads, response = ReportRecipients)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
@@ -64,7 +67,8 @@ pub struct ReportRecipients {
     pub choices: Vec<Recipients>,
 }
 
-/// Reports someone else's message. The server stores a copy of the message's text with the report.
+/// Reports someone else's message. The server keeps the message's text and file with the report, and
+/// the original of a forward. It refuses a repetition of one of the user's open reports.
 ///
 /// - Response: `Done`.
 #[request(211, Changes)]

@@ -11,7 +11,7 @@
 //!
 //! `access/reports.rs` decides who receives a report, and `state/reports.rs` reads the registers.
 
-mod copy;
+pub(crate) mod copy;
 pub(crate) mod files;
 
 pub use chatty_protocol::features::moderation::reports::*;
@@ -78,7 +78,10 @@ impl FeatureHandler for GetReportRecipients {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let choices = find_choices(context, self.message)?;
-        let Some(_) = copy_message(context, self.message)? else { return Ok(()) };
+        let Some(copy) = copy_message(context, self.message)? else { return Ok(()) };
+
+        // The author may edit or delete the message while the requester writes their reason.
+        context.save_report_draft(self.message, copy);
         context.respond::<Self>(&ReportRecipients::new(self.message, choices));
         Ok(())
     }
@@ -168,7 +171,11 @@ impl FeatureHandler for ReportMessage {
         }
 
         let choices = find_choices(context, self.message)?;
-        let Some(copy) = copy_message(context, self.message)? else { return Ok(()) };
+        let copy = match context.report_draft(self.message) {
+            None => copy_message(context, self.message)?,
+            draft => draft,
+        };
+        let Some(copy) = copy else { return Ok(()) };
         if !choices.contains(&self.recipients) {
             return Err(recipients_changed());
         }
@@ -199,6 +206,7 @@ impl FeatureHandler for ReportMessage {
         let register = registers::report(reporter, free_subkey(context)?);
         let route = Route { room, author, recipients: self.recipients };
         context.change(register, &(route, Some((mid, evidence))))?;
+        context.discard_report_draft();
         context.done();
         Ok(())
     }
@@ -483,6 +491,7 @@ pub(crate) fn on_role_changed<T>(context: &mut CommitContext<'_, T>, account: Ac
 /// Closes the reports that nobody has handled in time. Every server calls this periodically.
 pub(crate) fn close_expired(chat: &mut Chat, node: &mut Node, now: Now) {
     let now_ms = node.clock.client_time_ms(now);
+    chat.reporters.forget_expired_drafts(now_ms);
 
     // Only one server closes each reporter's reports. It is chosen in the same way as the server
     // that sets a room's retention cutoff.

@@ -554,3 +554,19 @@ fn reporter_who_cannot_see_the_cause_is_told_that_a_returned_report_has_left() {
     assert_eq!(cluster.queue(&dee), []);
     assert_eq!(cluster.reported_reasons(&cid), ["unkind"]);
 }
+
+#[test]
+fn report_has_the_message_as_it_was_when_the_reporter_started() {
+    for is_deleted in [false, true] {
+        let (mut cluster, [_, _, bob, cid, dee]) = school();
+        let message = cluster.post_to_report(&cid, &room("den"), "rude words");
+        cluster.succeeds(&dee, &GetReportRecipients::new(message));
+        if is_deleted {
+            cluster.succeeds(&cid, &DeleteMessage::new(message));
+        } else {
+            cluster.succeeds(&cid, &EditMessage::new(message, "kind words".into()));
+        }
+        cluster.succeeds(&dee, &report(message, Moderators, "unkind"));
+        assert_eq!(cluster.queue(&bob)[0].text, "rude words");
+    }
+}
