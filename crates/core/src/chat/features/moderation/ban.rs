@@ -1,15 +1,16 @@
 //! Bans a user from a room, or lifts the ban. A banned user is removed, and cannot rejoin until the
 //! ban expires or is lifted.
 //!
-//! Banning takes up to three writes: the ban itself, a kick that the room sees as a ban, and the
-//! end of the user's role if they were a moderator. The ban has a register of its own, apart from
+//! Banning takes up to three writes: the end of the user's role if they were a moderator, the ban
+//! itself, and a kick that the room sees as a ban. The ban has a register of its own, apart from
 //! the user's membership, so it also overrides a concurrent join on another server (see
 //! `chat/state/membership.rs`). Only a join after the ban has ended counts.
 
 pub use chatty_protocol::features::moderation::ban::{BANS_STORED_MAX, Ban, BanAction};
 
 use super::kick::{
-    can_skip_repeated_removal, check_kickable, complete_removal, end_role, kick_event,
+    can_skip_repeated_removal, check_kickable, complete_removal, end_role_before_removal,
+    kick_event,
 };
 use crate::chat::access::{Permission, removal_of};
 use crate::chat::features::{
@@ -61,7 +62,7 @@ impl FeatureHandler for Ban {
     }
 
     /// Completes a ban by the requester, because a server may have crashed before it wrote the kick
-    /// or the end of the role. This goes by the stored ban and not by the request, because any
+    /// or (in 0.5.0) the end of the role. This goes by the stored ban and not by the request, because any
     /// request can claim to be a retry by reusing an ID.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if let Ok(account) = context.resolve_user(&self.whom)
@@ -120,6 +121,7 @@ fn ban_user(
     context.require_capacity(register, BANS_STORED_MAX, limit_error)?;
 
     let kick = kick_event(context, account, reason);
+    end_role_before_removal(context, room, account, &register.raw())?;
 
     // New accounts from the user's IP address are also kept out for a while: see
     // `chat/sessions/auth/address_bans.rs`.
@@ -134,7 +136,7 @@ fn ban_user(
 
     // Enforce the ban at once, before it is on disk.
     context.record_pending_ban(room, kick, duration_ms);
-    end_role(context, room, account)
+    Ok(())
 }
 
 /// Lifts a user's ban, or refuses if they are not banned.

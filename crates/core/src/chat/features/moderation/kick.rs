@@ -1,8 +1,8 @@
 //! Kicks a user from a room. They can rejoin, but a private room must admit them again first. A
 //! user who posts in a room without being a member can also be kicked.
 //!
-//! A kick writes the user's membership register. If the user was a moderator, a second write ends
-//! that role. A *removal* is a kick or a ban, and `ban.rs` shares the functions here that apply to
+//! A kick writes the user's membership register. If the user was a moderator, an earlier write
+//! ends that role. A *removal* is a kick or a ban, and `ban.rs` shares the functions here that apply to
 //! both.
 
 pub use chatty_protocol::features::moderation::kick::Kick;
@@ -62,16 +62,17 @@ impl FeatureHandler for Kick {
         }
 
         let kick = kick_event(context, account, &self.reason);
-        context.write(RegisterKey::Member(room, account), room, &Body::Kick(kick.clone()))?;
+        let register = RegisterKey::Member(room, account);
+        end_role_before_removal(context, room, account, &register)?;
+        context.write(register, room, &Body::Kick(kick.clone()))?;
 
         // Enforce the kick at once, before it is on disk.
         context.record_pending_kick(room, kick);
-        end_role(context, room, account)?;
         context.done();
         Ok(())
     }
 
-    /// Ends the kicked user's role, in case a server crashed after it wrote only the kick.
+    /// Ends the kicked user's role, in case a server of 0.5.0 crashed after it wrote only the kick.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if let Ok(room) = context.room(&self.room)
             && let Ok(account) = context.account_named(&self.nick)
@@ -105,8 +106,8 @@ pub(crate) fn can_skip_repeated_removal(
 }
 
 /// Ends a removed user's role, unless they were given the role after the removal. Retries call
-/// this, because a server may have crashed between the two writes. `removal` is the register of the
-/// kick or ban.
+/// this, because a server of 0.5.0 writes the removal first, and may have crashed right after it.
+/// `removal` is the register of the kick or ban.
 pub(crate) fn complete_removal(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -127,9 +128,21 @@ pub(crate) fn complete_removal(
 /// Makes a removed moderator an ordinary member, so that they don't come back as a moderator. The
 /// removal's audit entry covers this too.
 ///
-/// Call it after writing the removal. Whichever of the two events comes first closes the room for
-/// the user, and supplies the reason that they are shown.
-pub(crate) fn end_role(
+/// Call it just before writing the register `removal`. A log is replicated in order, so no server
+/// then has the removal without the end of the role, even after a crash.
+pub(crate) fn end_role_before_removal(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+    removal: &RegisterKey,
+) -> Result<(), Refusal> {
+    // A stale retry is refused, and must not end the role either.
+    context.check_not_superseded(removal)?;
+    end_role(context, room, account)
+}
+
+/// Makes a user an ordinary member if they are a moderator, without an audit entry.
+fn end_role(
     context: &mut RequestContext<'_>,
     room: RoomId,
     account: AccountId,
@@ -145,7 +158,7 @@ pub(crate) fn end_role(
         role: Rank::Member,
     };
 
-    // The removal already carries the request's ID, by which a retry is recognized.
+    // The removal carries the request's ID, by which a retry is recognized.
     context.write_without_id(RegisterKey::Role(room, account), room, &Body::Role(role))
 }
 

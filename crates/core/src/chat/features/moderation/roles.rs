@@ -80,9 +80,12 @@ pub(crate) fn changed(context: &mut CommitContext<'_, event::Role>) {
 
     // Losing a role can cost a user their access: of those who have left a room with a password
     // (IRC's room key), only moderators can still watch it. `evict` closes the room only then.
-    let by = context.change.nick.clone();
-    let reason = fixed_texts::CLOSED_NOT_MODERATOR.into();
-    context.evict(account, &ClosedWhy::Kicked { by, reason });
+    // If the role ends because of a kick or a ban, that event closes the room with its own reason.
+    if !context.has_removal(account) {
+        let by = context.change.nick.clone();
+        let reason = fixed_texts::CLOSED_NOT_MODERATOR.into();
+        context.evict(account, &ClosedWhy::Kicked { by, reason });
+    }
 
     // Refresh the user's conversation list, the room's member list and the user's reports.
     context.changed_for(account);

@@ -190,6 +190,13 @@ impl<Decoded> CommitContext<'_, Decoded> {
         }
     }
 
+    /// Whether a user is kicked or banned from the room, or this server is still writing that.
+    pub(crate) fn has_removal(&self, account: AccountId) -> bool {
+        let room = self.event.room;
+        let stored = crate::chat::access::removal_of(self.state(), self.clock_ms(), account, room);
+        stored.is_some() || self.chat.sessions.uncommitted.kicking.contains_key(&(room, account))
+    }
+
     /// Tells gateway sessions that a user is in the room, if they are a member. This is for a kick
     /// that a later join has overridden.
     pub(crate) fn announce_if_member(&mut self, account: AccountId) {

@@ -138,23 +138,28 @@ fn again_after_a_part_with_rank(
     make_request: impl FnOnce(RequestId, Mid) -> Request,
     events: usize,
 ) -> (World, [Welcome; 2]) {
+    let request = make_request(RequestId(50), Mid::at(WALL_MS, 50));
+    let (mut other, users) = after_a_part(rank, request.clone(), events);
+    let ann = other.again(&users[0], Vec::new());
+    other.submit(ann, request);
+    (other, users)
+}
+
+/// The same, before ann retries.
+fn after_a_part(rank: Rank, request: Request, events: usize) -> (World, [Welcome; 2]) {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let users = ["ann", "bob"].map(|nick| world.guest(nick));
     users.iter().for_each(|(id, _)| drop(world.open(*id, "tea", Mode::Join)));
     written(&mut world, users[0].0, &set_bobs_rank(rank));
     let mut other = with_disk_of(2, &world);
-    let request = make_request(RequestId(50), Mid::at(WALL_MS, 50));
-    world.submit(users[0].0, request.clone());
+    world.submit(users[0].0, request);
     let log = Log::of(peer(1).origin);
     let Entry { event, chain, .. } =
         world.disk.unwrap().logs[&log].iter().nth_back(events - 1).unwrap().clone();
     let part = Events { log, base: event.seq, hops: 0, events: vec![event], chain };
     other.input(Input::Frame(LinkId(1), Frame::Events(part)));
-    let users = users.map(|(_, welcome)| welcome);
-    let ann = other.again(&users[0], Vec::new());
-    other.submit(ann, request);
-    (other, users)
+    (other, users.map(|(_, welcome)| welcome))
 }
 
 #[test]
@@ -214,10 +219,35 @@ fn ban_bob(request: RequestId, mid: Mid) -> Request {
 fn interrupted_kick_or_ban_still_ends_the_role() {
     let kicked = again_after_a_part_with_rank(Rank::Op, kick_bob, 2);
     let banned = again_after_a_part_with_rank(Rank::Op, ban_bob, 3);
-    let ranks = [kicked, banned].map(|(world, [_, bob])| {
-        world.replica.replicated_state().rank(RoomId::public("tea"), bob.account)
-    });
-    assert_eq!(ranks, [Rank::Member; 2]);
+    for (world, [_, bob]) in [kicked, banned] {
+        let state = world.replica.replicated_state();
+        assert_eq!(state.rank(RoomId::public("tea"), bob.account), Rank::Member);
+        assert!(!state.is_member(RoomId::public("tea"), bob.account));
+    }
+}
+
+#[test]
+fn first_event_of_a_removal_ends_the_role_without_a_retry() {
+    let request = RequestId(50);
+    let mid = Mid::at(WALL_MS, 50);
+    for (removal, events) in [(kick_bob(request, mid), 2), (ban_bob(request, mid), 3)] {
+        let (world, [_, bob]) = after_a_part(Rank::Op, removal, events);
+        let rank = world.replica.replicated_state().rank(RoomId::public("tea"), bob.account);
+        assert_eq!(rank, Rank::Member);
+    }
+}
+
+#[test]
+fn removed_moderator_is_told_the_reason_of_the_removal() {
+    let (mut world, ann, bob) = tea();
+    written(&mut world, ann, &set_bobs_rank(Rank::Op));
+    world.take(bob);
+
+    let request = RequestId(0);
+    let kick = Kick { request, room: "tea".into(), nick: "bob".into(), reason: "spam".into() };
+    written(&mut world, ann, &kick.with_mid(request, Mid::default()));
+    let received = world.transcript(bob);
+    assert!(received.iter().any(|line| line == "out of tea: ann, spam"), "{received:?}");
 }
 
 #[test]
