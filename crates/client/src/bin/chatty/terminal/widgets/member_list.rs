@@ -2,7 +2,7 @@
 //!
 //! The members arrive sorted, with those who are online first. They are shown in two sections,
 //! "online" and "away", and the second includes those who are offline. A name can have a note on
-//! its right, such as `op` for a moderator, or how long the member has been away.
+//! its right, such as `mod` for a moderator, or how long the member has been away.
 
 use chatty_view::{Member, MemberList, Presence, Role};
 use ratatui::layout::Rect;
@@ -86,7 +86,7 @@ fn member_note(member: &Member, my_nick: &str, clock_ms: u64) -> String {
 
     match member.presence {
         Presence::Online if member.nick == my_nick => "you".to_owned(),
-        Presence::Online if member.role != Role::Member => "op".to_owned(),
+        Presence::Online if member.role != Role::Member => "mod".to_owned(),
         // A time of 0 is unknown.
         Presence::Away { since_ms, .. } | Presence::Offline { since_ms }
             if since_ms > 0 && clock_ms > 0 =>
