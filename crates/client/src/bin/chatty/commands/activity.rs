@@ -13,7 +13,7 @@ use crate::Trouble;
 use crate::args::{Answers, key};
 use crate::commands::run::CommandContext;
 use crate::output::json::MessageObject;
-use crate::output::printer::{self, Paint};
+use crate::output::printer::{self, Paint, Printer};
 
 /// The most items that one command lists.
 const LIMIT_MAX: i64 = 100_000;
@@ -52,12 +52,12 @@ struct ItemObject<'a> {
 }
 
 impl<'a> ItemObject<'a> {
-    fn of(entry: &'a ActivityEntry) -> Self {
+    fn of(entry: &'a ActivityEntry, external_authors: &[AccountId]) -> Self {
         Self {
             kind: kind_name(entry.kind),
             unread: entry.is_unread,
             new_replies: (entry.kind == ActivityKind::Thread).then_some(entry.new_replies),
-            message: MessageObject::of(&entry.message),
+            message: MessageObject::listed(&entry.message, external_authors),
         }
     }
 }
@@ -120,13 +120,13 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
         chat.due_reminders(chat.clock_ms().await?).await?
     };
     let messages = list.entries.iter().map(|entry| &entry.message).chain(&reminders);
-    let external_authors = context.out.external_authors(chat, messages).await;
+    let external_authors = Printer::external_authors(chat, messages).await;
 
     for message in &reminders {
         print_reminder(context, message, &external_authors)?;
     }
     for entry in &list.entries {
-        let object = ItemObject::of(entry);
+        let object = ItemObject::of(entry, &external_authors);
         context.out.print(&object, |paint| format_item(paint, entry, &external_authors))?;
     }
     if options.mark_read {

@@ -15,6 +15,7 @@ use chatty_client::{
     RoomMention, Target, What,
 };
 use chatty_protocol::event::Retention;
+use chatty_protocol::id::AccountId;
 use chatty_protocol::session::{ClosedWhy, Participant, RoomClosed, RoomInfo};
 use chatty_protocol::types::strings::hex;
 use serde::Serialize;
@@ -57,6 +58,9 @@ pub struct MessageObject<'a> {
     bot: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     imported: bool,
+    /// Whether the author is an external member. Only lists of messages have this key.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    external: bool,
     /// Whether this is a reply that the web app and the terminal show only in its thread.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     thread_only: bool,
@@ -149,6 +153,7 @@ impl<'a> MessageObject<'a> {
             file: message.file.as_ref().map(|file| FileObject::new(file, message.caption())),
             bot: message.account.is_bot(),
             imported: message.account.is_imported(),
+            external: false,
             thread_only: attention.is_thread_only,
             room_mention: attention
                 .room_mention
@@ -157,6 +162,11 @@ impl<'a> MessageObject<'a> {
             urgent_for: recipients.collect(),
             content: super::content::keys(message),
         }
+    }
+
+    /// Like [`Self::of`], and flags an author who is among the `external` members.
+    pub fn listed(message: &'a DetailedMessage, external: &[AccountId]) -> Self {
+        Self { external: external.contains(&message.account), ..Self::of(message) }
     }
 
     /// The object for a pinned message that is shown on joining a room.
@@ -536,7 +546,7 @@ pub struct DoneObject<'a> {
 mod tests {
     use super::*;
     use chatty_protocol::event::{Body, Event, Msg};
-    use chatty_protocol::id::{AccountId, Mid, Origin, RoomId};
+    use chatty_protocol::id::{Mid, Origin, RoomId};
     use chatty_protocol::session::Line;
     use chatty_protocol::time::Hlc;
 
@@ -583,6 +593,17 @@ mod tests {
             let written = chatty_client::sanitize::json(&MessageObject::of(&message)).unwrap();
             assert!(written.ends_with(end), "{written}");
         }
+    }
+
+    #[test]
+    fn only_an_external_author_is_flagged_as_external() {
+        let message = message();
+        let flagged = MessageObject::listed(&message, &[message.account]);
+        let flagged = chatty_client::sanitize::json(&flagged).unwrap();
+        assert!(flagged.ends_with(r#""external":true}"#), "{flagged}");
+
+        let plain = chatty_client::sanitize::json(&MessageObject::listed(&message, &[])).unwrap();
+        assert!(!plain.contains("external"), "{plain}");
     }
 
     #[test]

@@ -124,28 +124,22 @@ impl Printer {
         }
     }
 
-    /// Looks up which authors of `messages` are external members, whom text output labels with
-    /// `(external)`. The list is empty for JSON, and also if the lookup fails, because that must
-    /// not keep the messages from being printed.
+    /// Looks up which authors of `messages` are external members, so that the output can label
+    /// them. The list is empty if the lookup fails, because that must not keep the messages from
+    /// being printed.
     pub async fn external_authors(
-        self,
         chat: &Chat,
         messages: impl Iterator<Item = &DetailedMessage>,
     ) -> Vec<AccountId> {
         let authors: BTreeSet<_> = messages.map(|message| message.account).collect();
-        match self.format {
-            OutputFormat::Json => Vec::new(),
-            OutputFormat::Text => {
-                external_among(chat, authors.into_iter()).await.unwrap_or_default()
-            }
-        }
+        external_among(chat, authors.into_iter()).await.unwrap_or_default()
     }
 
     /// Prints a list of messages. As text, edits, replies and reactions are marked.
     pub async fn messages(self, chat: &Chat, messages: &[DetailedMessage]) -> Result<(), Trouble> {
-        let external = self.external_authors(chat, messages.iter()).await;
+        let external = Self::external_authors(chat, messages.iter()).await;
         for message in messages {
-            let object = MessageObject::of(message);
+            let object = MessageObject::listed(message, &external);
             self.print(&object, |paint| marked_line(paint, message, messages, &external))?;
         }
         Ok(())
