@@ -7,13 +7,15 @@
 
 pub use chatty_protocol::features::moderation::roles::Role;
 
-use crate::chat::access::Permission;
+use crate::chat::access::{Permission, is_admitted};
 use crate::chat::features::room::modes::resume_moderating;
+use crate::chat::features::room::policy::{Door, RoomRules};
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::state::account_kinds::Ability;
+use crate::chat::state::bans::StoredBan;
 use crate::chat::state::modes::has_stepped_down;
 use crate::store::register::RegisterKey;
 use crate::text;
@@ -48,14 +50,60 @@ impl FeatureHandler for Role {
                 ErrorReason::Invalid,
                 text!("founder-role-fixed", "the founder's role can't be changed"),
             ));
-        } else if new_rank != current_rank || !context.is_caught_up() {
+        } else {
+            if new_rank == Rank::Op {
+                check_can_moderate(context, room, account)?;
+            }
+
             // A server that lacks events that the requester has seen writes the rank in any case,
             // because its `current_rank` may be outdated.
-            set_rank(context, room, account, new_rank)?;
+            if new_rank != current_rank || !context.is_caught_up() {
+                set_rank(context, room, account, new_rank)?;
+            }
         }
         context.done();
         Ok(())
     }
+}
+
+/// Refuses a user who could not use the role: one who is banned, or who is outside a private room
+/// and has not been admitted to it.
+fn check_can_moderate(
+    context: &RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+) -> Result<(), Refusal> {
+    let state = context.state();
+    let is_banned =
+        StoredBan::of(state, room, account).is_some_and(|ban| !ban.is_expired(context.clock_ms()));
+    let is_outside = RoomRules::of(state, room).door == Door::Invited
+        && !state.is_member(room, account)
+        && !is_admitted(state, room, account);
+    if !is_banned && !is_outside {
+        return Ok(());
+    }
+
+    if !context.is_caught_up() {
+        // The requester may have seen the user join, or the ban end, on another server.
+        let reason =
+            text!("syncing-changes", "this server is still syncing recent changes; try again");
+        return Err((ErrorReason::Busy, reason));
+    }
+
+    let nick = context.nick_of(account);
+    if is_banned {
+        let reason = text!("user-is-banned", "{nick} is banned; lift the ban first", nick);
+        return Err((ErrorReason::Conflict, reason));
+    }
+
+    let name = context.name_of(room)?;
+    let reason = text!(
+        "appoint-non-member",
+        "{nick} is not a member of {name}; only members can become moderators",
+        nick,
+        name
+    );
+    Err((ErrorReason::PersonNotIn, reason))
 }
 
 /// Sets a user's rank, with an event that the room sees.

@@ -2,3 +2,4 @@
 
 pub(crate) mod access;
 mod reports;
+mod roles;

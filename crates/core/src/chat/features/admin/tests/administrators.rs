@@ -221,8 +221,13 @@ fn check_repeated_removal(remove: fn(&mut Cluster, &User), entry: &str) {
         Role { request, room: "lobby".into(), nick: "cid".into(), rank: Rank::Op }.into()
     };
     cluster.join_room(&cid, "lobby");
+
+    // Only a server that has not heard of a ban lets the user become a moderator.
+    let other_device = cluster.second_device(2, &bob);
+    cluster.isolate_third();
     remove(&mut cluster, &bob);
-    assert_eq!(cluster.request(&bob, appoint), "done");
+    assert_eq!(cluster.request(&other_device, appoint), "done");
+    cluster.heal();
 
     remove(&mut cluster, &bob);
     let log = cluster.audit_log(&olga);

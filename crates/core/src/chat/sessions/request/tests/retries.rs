@@ -257,7 +257,18 @@ fn retried_kick_or_ban_keeps_a_later_role() {
         let bob = world.replica.chat.sessions.account(bob);
         let mid = Mid::at(WALL_MS, 60);
         world.submit(ann, remove(RequestId(60), mid));
-        written(&mut world, ann, &set_bobs_rank(Rank::Op));
+
+        // A server that had not heard of the removal made bob a moderator.
+        let promotion = Body::Role(crate::types::event::Role {
+            nick: "ann".into(),
+            account: bob,
+            account_nick: "bob".into(),
+            role: Rank::Op,
+        });
+        let about = (RoomId::public("tea"), world.replica.chat.sessions.account(ann), Mid::new(1));
+        world.replica.node.append(world.now, Hlc::default(), about, &promotion).unwrap();
+        world.run_until_idle();
+
         world.submit(ann, remove(RequestId(61), mid));
         assert_eq!(world.replica.replicated_state().rank(RoomId::public("tea"), bob), Rank::Op);
     }
