@@ -17,7 +17,17 @@ impl ReplicatedState {
     /// A group's name in its stored spelling, and its editors. Returns `None` if there is no such
     /// group.
     pub fn user_group(&self, name: &str) -> Option<(&str, Vec<AccountId>)> {
-        self.get(registers::user_group(name)).flatten()
+        let register = registers::user_group(name);
+        let (stored_name, mut editors) = self.get(register).flatten()?;
+
+        // Like any role, editorship ends permanently when a user becomes an external member. `None`
+        // sorts first, so a user who was never converted passes the comparison.
+        let appointed_at = self.winner(&register.raw());
+        editors.retain(|editor| {
+            let converted_at = self.winner(&registers::external(*editor).raw());
+            !self.is_external(*editor) && converted_at <= appointed_at
+        });
+        Some((stored_name, editors))
     }
 
     /// The stored name of the group that `@name` mentions, if there is such a group.

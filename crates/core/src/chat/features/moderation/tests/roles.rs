@@ -1,7 +1,10 @@
 //! Who can be given a role, and what ends with a user's full membership.
 
 use crate::chat::features::Role;
+use crate::chat::features::admin::external::SetExternal;
 use crate::chat::features::admin::tests::administrators::{ban, team};
+use crate::chat::features::members::user_groups::SetUserGroup;
+use crate::chat::features::user_ref::UserRef;
 use crate::chat::tests::cluster::{Cluster, User};
 use crate::types::event::Rank;
 use crate::types::id::RoomId;
@@ -27,4 +30,23 @@ fn banned_user_or_outsider_of_a_private_room_cannot_become_a_moderator() {
     for room in ["lobby", "den"] {
         assert_eq!(state.rank(RoomId::public(room), cid.account), Rank::Member);
     }
+}
+
+#[test]
+fn editorship_does_not_return_with_full_membership() {
+    let (mut cluster, [olga, _, bob]) = team();
+    let only_bob = Some(vec![UserRef::Account(bob.account)]);
+    let appoint = SetUserGroup::new("rota".into(), None, only_bob.clone());
+    let edit = SetUserGroup::new("rota".into(), only_bob, None);
+    cluster.succeeds(&olga, &appoint);
+    cluster.succeeds(&bob, &edit);
+
+    cluster.make_external(&olga, &bob, None);
+    cluster.succeeds(&olga, &SetExternal::new(bob.account, None));
+    let bob = cluster.second_device(1, &bob);
+    let response = cluster.submit(&bob, &edit);
+    assert!(response.contains("only administrators can create a group"), "{response}");
+
+    cluster.succeeds(&olga, &appoint);
+    cluster.succeeds(&bob, &edit);
 }
