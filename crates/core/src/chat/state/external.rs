@@ -116,6 +116,16 @@ impl ReplicatedState {
             && !bug!(ExternalSeesEveryone)
     }
 
+    /// Whether `user`'s profile is hidden from `viewer`. Beyond [`Self::hides_user`], a group
+    /// conversation that an external member can no longer read doesn't show its members' profiles.
+    pub(crate) fn hides_profile(&self, viewer: AccountId, user: AccountId) -> bool {
+        self.is_external(viewer)
+            && viewer != user
+            && self.shared_rooms(viewer, user).all(|room| self.is_cut_off(room, viewer))
+            && !self.has_direct(RoomId::direct(viewer, user))
+            && !bug!(ExternalSeesEveryone)
+    }
+
     /// Whether a room must seem not to exist for `viewer`. An external member sees only the rooms
     /// that they are in, have been in, or were invited to.
     pub(crate) fn hides_room(&self, viewer: AccountId, room: RoomId) -> bool {

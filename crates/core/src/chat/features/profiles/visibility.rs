@@ -46,7 +46,7 @@ impl<'a> Viewer<'a> {
         let state = &chat.state;
 
         // This is the limit on external members.
-        if state.hides_user(account, other) {
+        if state.hides_profile(account, other) {
             return false;
         }
         if self.sees_everyone || other == account {

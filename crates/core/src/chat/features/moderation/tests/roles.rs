@@ -4,6 +4,7 @@ use crate::chat::features::Role;
 use crate::chat::features::admin::external::SetExternal;
 use crate::chat::features::admin::tests::administrators::{ban, team};
 use crate::chat::features::members::user_groups::SetUserGroup;
+use crate::chat::features::room::conversation::OpenGroupConversation;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::tests::cluster::{Cluster, User};
 use crate::types::event::Rank;
@@ -49,4 +50,21 @@ fn editorship_does_not_return_with_full_membership() {
 
     cluster.succeeds(&olga, &appoint);
     cluster.succeeds(&bob, &edit);
+}
+
+#[test]
+fn group_conversation_shows_no_profiles_to_a_cut_off_member() {
+    let (mut cluster, [olga, ada, bob]) = team();
+    let cid = cluster.guest(0, "cid");
+    cluster.join_room(&ada, "lobby");
+    cluster.join_room(&cid, "lobby");
+    let others = vec![UserRef::Account(ada.account), UserRef::Account(cid.account)];
+    cluster.submit(&bob, &OpenGroupConversation::new(others));
+    cluster.make_external(&olga, &cid, None);
+    assert!(!cluster.converged().hides_profile(cid.account, ada.account));
+
+    cluster.succeeds(&bob, &ban("lobby", "cid"));
+    let state = cluster.converged();
+    assert!(!state.hides_user(cid.account, ada.account), "the conversation still names her");
+    assert!(state.hides_profile(cid.account, ada.account));
 }
