@@ -9,10 +9,12 @@
 //! - `email.rs`: addresses, and the links in emails
 //! - `perform.rs`: sending it, and collecting the credentials in its response
 //! - `external.rs`: comparing what an external member receives with and without what is hidden from them
+//! - `apps.rs`: an app's event streams and answers, as its responsible user's access changes
 //! - `rules.rs` and `closing.rs`: the checks after each step, and at the end
 //! - `state.rs`: the checks of roles, names and bots
 //! - `reports.rs`: who may read and close a report
 
+mod apps;
 mod cast;
 mod closing;
 mod cluster;
@@ -67,6 +69,8 @@ pub enum Rule {
     Promises,
     /// Each role has an eligible holder, and each name has one meaning.
     State,
+    /// An app's event stream has exactly those of its rooms that it may watch.
+    Subscriptions,
 }
 
 /// A way in which a rule was broken. It names no users or rooms, so that it is the same in every story.

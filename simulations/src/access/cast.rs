@@ -135,6 +135,7 @@ impl Explorer {
         self.each::<CreateApp>(deck, &[ada])?;
         let app = self.model.credentials.len() - 1;
         self.script(mia, RequestKind::numbered::<AddMember>(), vault, app)?;
+        self.script(mia, RequestKind::numbered::<AddMember>(), deck, app)?;
         self.each::<SendAsApp>(vault, &[app])?;
         self.each::<CreateAppRoom>(deck, &[app])?;
         let (_, (made, _)) = self.model.rooms.last()?;

@@ -15,7 +15,7 @@ pub struct Command {
     /// The first seed.
     #[arg(long, default_value_t = 1)]
     first: u64,
-    /// Report only this rule, from 1 to 11.
+    /// Report only this rule, from 1 to 12.
     #[arg(long)]
     rule: Option<u8>,
     /// How many violations to shrink to a short story.

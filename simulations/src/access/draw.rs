@@ -134,6 +134,8 @@ pub(super) struct Intent {
     /// Whether that is access to a room, which they can refuse by blocking the requester.
     pub(super) adds: bool,
     pub(super) admits: bool,
+    /// Whether it kicks or bans the user, which must end their role in the room.
+    pub(super) removes: bool,
     pub(super) changes_room: bool,
     /// The rule that it breaks if it changes something.
     pub(super) objection: Option<(Rule, String)>,

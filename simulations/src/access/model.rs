@@ -13,7 +13,7 @@ use chatty_core::chat::features::moderation::reports::Recipients;
 use chatty_core::chat::features::room::policy::{Door, Listing, RoomRules};
 use chatty_core::chat::state::ReplicatedState;
 use chatty_core::event::{Identity, Rank};
-use chatty_core::id::{AccountId, DeviceId, EventId, Mid, RoomId};
+use chatty_core::id::{AccountId, DeviceId, EventId, Mid, RoomId, SessionId};
 use chatty_core::time::Key;
 use chatty_core::token::{LoginClaims, Token};
 use chatty_core::types::file_ticket::FileTicket;
@@ -234,6 +234,8 @@ pub(super) struct Model {
     pub(super) apps: Pool<(AccountId, AccountId)>,
     /// The app, the user and the conversation of each command and click that was tried.
     pub(super) interactions: BTreeSet<(AccountId, AccountId, RoomId)>,
+    /// The sessions that have asked to close a room, so that they may lack one of their rooms.
+    pub(super) sessions_that_closed: BTreeSet<SessionId>,
     pub(super) reset_links: Pool<Secret>,
     pub(super) personal_links: Pool<Secret>,
     /// The sealed restrictions that servers have given to any client.

@@ -302,6 +302,9 @@ impl Explorer {
             let id = if reused.is_some() { ", with a used ID" } else { "" };
             format!("s{}: {}{id}: {shown:?}", server + 1, by.as_deref().unwrap_or("someone"))
         });
+        if name == "Close" {
+            self.model.sessions_that_closed.insert(session.id);
+        }
         let reply = self.cluster.exchange(session, request, &frame);
         let wrote = self.cluster.written_since(server, start).any(|event| !is_background(event));
         reply.refusal.iter().for_each(|reason| self.tell(|_| format!("    refused: {reason}")));
@@ -320,6 +323,9 @@ impl Explorer {
                 Outcome { server, actor, holder, room, user, start, wrote, reply: &reply };
             self.record_facts(&outcome, &intent, login);
             self.judge_success(&expected, start, wrote, reused.is_some());
+            if intent.removes && reused.is_none() {
+                self.check_removal(server, room, user);
+            }
 
             if let Some(by) = &outcome.holder {
                 self.check_queue(server, by, &reply);

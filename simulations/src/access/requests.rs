@@ -369,11 +369,15 @@ generators! { d;
     Chat Moderator Kick => {
         let (room, nick) = (d.name(), d.nick());
         d.offender();
+        d.intent.removes = true;
         Self { request: d.request, room, nick, reason: String::new() }
     };
     Chat Moderator Ban => {
         let banned = BanAction::Banned { for_ms: d.among(&[0, HOUR_MS]), reason: String::new() };
-        Self { room: d.room, whom: d.offender(), sentence: d.among(&[banned, BanAction::Lifted]) }
+        let whom = d.offender();
+        let sentence = d.among(&[banned, BanAction::Lifted]);
+        d.intent.removes = sentence != BanAction::Lifted;
+        Self { room: d.room, whom, sentence }
     };
     Chat Moderator SetReadOnly => Self { room: d.room, whom: d.offender(), to: d.switch() };
     Chat Moderator GetReadOnly => Self { room: d.room, account: d.user };
@@ -570,15 +574,11 @@ generators! { d;
         Self::new(message.identity, d.canary(Canary::Message(message)), vec![Button::default()])
     };
     Api App ReplyPrivately => {
-        if !d.knowledge().is_inside(d.room, d.me) && !d.explorer.model.interactions.contains(&(d.me, d.user, d.room)) {
-            d.need = Need::Impossible;
-        }
+        d.app_replies();
         Self::new(d.user, d.room, d.mid, "hello".into(), Vec::new())
     };
     Api App ShowView => {
-        if !d.knowledge().is_inside(d.room, d.me) && !d.explorer.model.interactions.contains(&(d.me, d.user, d.room)) {
-            d.need = Need::Impossible;
-        }
+        d.app_replies();
         Self::new(d.user, ViewContent::new(d.room, ViewPlace::Reply(d.mid), 0, None, Default::default()))
     };
     Stored Nothing UseControl => {
@@ -601,17 +601,17 @@ generators! { d;
         model.interactions.insert((app, d.me, message.room));
         Self::new(d.trigger(), app, Some("go".into()), Some(message))
     };
-    Api App AnswerForm => Self::new(d.user, 1, FormOutcome::Close);
+    Api App AnswerForm => { d.app_addresses_user(); Self::new(d.user, 1, FormOutcome::Close) };
     Api App SetAppStatus => Self::new(d.room, "is thinking".into());
     Api App CreateAppRoom => Self::new(format!("made{}", d.number()), d.flip());
     Api App ChangeAppRoom => {
         if !d.first_room_name().is_some_and(|name| name.contains("made")) {
             d.need = Need::Impossible;
         }
-        d.newcomer();
+        d.app_adds_user();
         Self::new(d.room, AppRoomChange::Add(d.user))
     };
-    Api App AcknowledgeInteraction => Self::new(d.user, 1);
+    Api App AcknowledgeInteraction => { d.app_addresses_user(); Self::new(d.user, 1) };
     Api App SaveAppSocket => {
         let mut socket = AppSocket::default();
         socket.is_open = d.flip();

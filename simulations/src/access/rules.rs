@@ -289,11 +289,15 @@ impl Draw<'_> {
         let known = self.knowledge();
         let user = self.intent.grants_to.filter(|it| *it != self.me)?;
         let makes_administrator = self.intent.facts.contains(&(Subject::Administrator(user), 1));
+        // Whoever has blocked a person has also blocked their apps from adding them.
+        let person = known.person_behind(self.me).unwrap_or(self.me);
+        let has_blocked = known.holds(Subject::Blocks(user, self.me))
+            || (user != person && known.holds(Subject::Blocks(user, person)));
         let (rule, who) = match known.inactivity(user) {
             Some(
                 it @ (Inactivity::Deleted | Inactivity::Suspended | Inactivity::RefusedByProvider),
             ) => (Rule::Inactive, format!("in the state {it:?}")),
-            _ if self.intent.adds && known.holds(Subject::Blocks(user, self.me)) => {
+            _ if self.intent.adds && has_blocked => {
                 (Rule::Inactive, "who has blocked the requester".into())
             }
             _ if makes_administrator
@@ -620,6 +624,7 @@ impl Explorer {
         self.check_deliveries();
         self.check_scheduled();
         self.check_calls();
+        self.check_app_streams();
         let mut found = Vec::new();
         for (_, credential) in &self.model.credentials {
             if let Some(session) = credential.session.filter(|it| self.cluster.is_open(*it)) {

@@ -53,6 +53,13 @@ impl Explorer {
         }
     }
 
+    /// Judges a kick or a ban at the server that has just accepted it. Another may know of a later role.
+    pub(super) fn check_removal(&mut self, server: usize, room: RoomId, user: AccountId) {
+        if self.cluster.state(server).rank(room, user) == Rank::Op {
+            self.report(Rule::State, "a removed user is still a moderator");
+        }
+    }
+
     /// A guest's scheduled message must not fail for their login while they were active.
     pub(super) fn check_unsent(&mut self, session: Session, author: &Holder) {
         let plans = self.model.scheduled.iter().map(|(_, plan)| plan);
@@ -114,11 +121,13 @@ impl Explorer {
     /// Judges the messages that a server has accepted since an event.
     pub(super) fn check_urgent_messages(&mut self, server: usize, start: EventId) {
         let known = self.knowledge(server);
-        let is_unheard = self
-            .cluster
-            .written_since(server, start)
-            .flat_map(|event| event.details().attention.urgent_for)
-            .any(|(user, _)| known.inactivity(user).is_some());
+        let is_unheard = self.cluster.written_since(server, start).any(|event| {
+            let is_in_room = known.state().name(event.room).is_some();
+            event.details().attention.urgent_for.into_iter().any(|(user, _)| {
+                let is_kept_out = user.is_app() && is_in_room && !known.may_watch(user, event.room);
+                is_kept_out || known.inactivity(user).is_some()
+            })
+        });
         if is_unheard {
             self.report(Rule::Promises, "an urgent message waits for someone who can't receive it");
         }

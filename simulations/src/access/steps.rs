@@ -146,6 +146,15 @@ pub(super) static ACTIONS: LazyLock<Vec<Action>> = LazyLock::new(|| {
         Action::other("new guest", 2, Explorer::add_guest),
         Action::other("new external member", 2, Explorer::add_external),
         Action::other("comparison for an external member", 1, Explorer::compare_for_external),
+        Action::other("kick and return of an app's user", 1, |explorer, server| {
+            explorer.kick_and_readmit(server).is_some()
+        }),
+        Action::other("demotion of an app's masked user", 1, |explorer, server| {
+            explorer.mask_and_demote(server).is_some()
+        }),
+        Action::other("comparison for an app", 1, |explorer, server| {
+            explorer.compare_for_app(server).is_some()
+        }),
         Action::other("restart", 2, Explorer::restart),
         Action::other("wipe", 2, Explorer::wipe),
         Action::other("backup", 2, Explorer::back_up),

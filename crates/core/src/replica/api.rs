@@ -62,6 +62,13 @@ impl Replica {
         others.map(|other| (other, state.display_name(other))).collect()
     }
 
+    /// The rooms that an event stream has open, or `None` for any other session. Only tests and
+    /// simulations use it.
+    #[cfg(any(test, feature = "kit"))]
+    pub fn streamed_rooms(&self, session: crate::types::id::SessionId) -> Option<Vec<RoomId>> {
+        self.chat.sessions.streamed_rooms(session)
+    }
+
     /// The logs that this server and its linked peers are writing in their current runs.
     pub fn running_logs(&self) -> Vec<Log> {
         let peer_logs = self.node.links.values().map(|peer| Log::of(peer.origin));

@@ -47,6 +47,15 @@ impl Sessions {
         })
     }
 
+    /// The rooms that an event stream has open. Returns `None` for any other session.
+    #[cfg(any(test, feature = "kit"))]
+    pub(crate) fn streamed_rooms(&self, id: SessionId) -> Option<Vec<RoomId>> {
+        let session = self.all.get(&id)?;
+        let is_stream = session.is_api() && session.client.direct && session.gateway.is_none();
+        (is_stream && session.is_live() && session.is_welcomed())
+            .then(|| session.rooms.keys().copied().collect())
+    }
+
     /// Whether a session attached with an API token.
     pub(crate) fn is_api(&self, id: SessionId) -> bool {
         self.all.get(&id).is_some_and(Session::is_api)
