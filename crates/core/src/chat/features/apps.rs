@@ -26,6 +26,8 @@ mod rooms;
 mod views;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod access_tests;
 
 pub use chatty_protocol::features::app_views::*;
 pub use chatty_protocol::features::apps::*;

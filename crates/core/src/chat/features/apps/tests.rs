@@ -26,18 +26,18 @@ use crate::types::time::Key;
 use crate::types::to_bytes;
 use crate::wire::session::{Attach, CLIENT_MINOR, Direct, Request};
 
-fn den() -> RoomId {
+pub(super) fn den() -> RoomId {
     RoomId::public("den")
 }
 
-fn attach(cluster: &mut Cluster, app: &User, direct: Direct) -> String {
+pub(super) fn attach(cluster: &mut Cluster, app: &User, direct: Direct) -> String {
     let attach =
         Attach { minor: CLIENT_MINOR, token: app.token.clone(), nick: None, direct, ..guest("") };
     cluster.request(app, |_, _| Request::Attach(attach.clone()))
 }
 
 /// The [`team`], and ada's app, which is the second member of bob's private room.
-fn with_app() -> (Cluster, [User; 4]) {
+pub(super) fn with_app() -> (Cluster, [User; 4]) {
     let (mut cluster, [olga, ada, bob]) = team();
     cluster.servers.input(
         ada.server,
@@ -51,7 +51,7 @@ fn with_app() -> (Cluster, [User; 4]) {
     (cluster, [olga, ada, bob, app])
 }
 
-fn add(cluster: &mut Cluster, by: &User, user: &User) {
+pub(super) fn add(cluster: &mut Cluster, by: &User, user: &User) {
     cluster.succeeds(by, &AddMember::new(den(), UserRef::Account(user.account)));
 }
 
@@ -208,7 +208,7 @@ fn with_form() -> (Cluster, [User; 4], AppView) {
     (cluster, [olga, ada, bob, app], view)
 }
 
-fn submission(user: &User, id: u64, view: &AppView, values: &[&str]) -> UseControl {
+pub(super) fn submission(user: &User, id: u64, view: &AppView, values: &[&str]) -> UseControl {
     let trigger = Trigger::new(id, kit::nth_name(user.server as u8 + 1), u64::MAX);
     let values = vec![values.iter().map(ToString::to_string).collect()];
     UseControl::new(
