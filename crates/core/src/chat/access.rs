@@ -16,7 +16,8 @@
 //!   otherwise only moderators can. A *quiet* user was made read-only.
 //! - An *external member* is an account for which every room is private and hidden.
 //! - A *group conversation* is a room for direct messages among several users.
-//! - A *bot* is an app or a webhook. Its *responsible user* (`person_behind`) knows its secret.
+//! - A *bot* is an app or a webhook. Its *responsible user* (`person_behind`) knows its secret, so
+//!   the bot inherits their restrictions (`access/apps.rs`).
 //!
 //! Only the server that receives a request checks it. The others apply the result unchecked: with
 //! different knowledge they could decide differently and diverge permanently.
@@ -26,6 +27,7 @@
 //! `access/denied.rs`.
 
 mod account_state;
+mod apps;
 mod denied;
 mod grants;
 mod modes;
@@ -46,6 +48,7 @@ use crate::store::register::Membership;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 pub(crate) use account_state::{Inactivity, check_active, factor_required, is_removed, suspension};
+pub(crate) use apps::{directory_visibility_at, is_app_kept_out};
 pub use chatty_protocol::features::room::flags::archived_reason;
 pub(crate) use denied::{
     BanRemaining, Denied, Removal, limited_login, no_such_room, no_such_room_id,
@@ -248,6 +251,9 @@ pub(crate) fn check_permission(
     permission: Permission,
 ) -> Result<(), Denied> {
     check_shared_room(state, account, room, permission)?;
+    if apps::is_masked_in_private(state, room, account) {
+        return Err(Denied::MaskBanned);
+    }
 
     let rules = rules_for(state, room, account);
     // An uncommitted ban overrides what is on disk. An uncommitted kick doesn't, because the disk
@@ -285,7 +291,7 @@ pub(crate) fn check_permission(
         || if has_stepped_down(state, room, account) { AccessLevel::Member } else { level() };
 
     modes::check(state, account, room, permission, acting_level)?;
-    if permission != Permission::Find && is_bot_of_mask_banned_user(state, room, account) {
+    if permission != Permission::Find && apps::inherits_mask_ban(state, room, account) {
         return Err(Denied::MaskBanned);
     }
 
@@ -340,12 +346,6 @@ fn is_allowed_despite_level(
     }
 }
 
-/// Whether an account is a bot whose responsible user is kept out of the room by a ban mask.
-fn is_bot_of_mask_banned_user(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
-    let Some(responsible_user) = state.person_behind(account) else { return false };
-    !state.is_member(room, responsible_user) && is_banned_by_mask(state, room, responsible_user)
-}
-
 /// Denies writing if the room is archived, or if moderators have made the user or a bot's
 /// responsible user read-only.
 fn check_not_read_only(
@@ -368,10 +368,7 @@ fn check_not_read_only(
 
     // The user may have become the founder since they were made read-only.
     let is_quiet = members::is_quiet(state, room, account) && !is_founder(state, room, account);
-    // What a bot posts counts as posted by its responsible user.
-    let is_responsible_user_silenced =
-        state.person_behind(account).is_some_and(|user| is_silenced(state, room, user));
-    if (is_quiet || is_responsible_user_silenced) && !bug!(QuietWrites) {
+    if (is_quiet || apps::inherits_silence(state, room, account)) && !bug!(QuietWrites) {
         return Err(Denied::Quiet);
     }
     Ok(())
@@ -491,14 +488,7 @@ pub(crate) fn removal_of(
         return Some(Removal { by: by.clone(), reason: reason.clone(), ban: None });
     }
 
-    // An app shares the removal of its responsible user, who could otherwise read the room with the
-    // app's token.
-    if !account.is_app() {
-        return None;
-    }
-    let responsible_user = state.person_behind(account)?;
-    let removal = removal_of(state, now_ms, responsible_user, room)?;
-    Some(Removal { reason: "this applies to the app's responsible user".into(), ..removal })
+    apps::inherited_removal(state, now_ms, account, room)
 }
 
 /// Whether a user owns a room, and so cannot be kicked or made read-only. That holds for the room's
@@ -636,7 +626,8 @@ pub(crate) enum DirectoryVisibility {
     All,
 }
 
-/// How much of a room a user sees in the room directory.
+/// How much of a room a user sees in the room directory. For an account that may be an app, use
+/// [`directory_visibility_at`].
 pub(crate) fn directory_visibility(
     state: &ReplicatedState,
     account: AccountId,

@@ -8,7 +8,7 @@ use chatty_protocol::features::account::login::LoggedIn;
 use chatty_protocol::features::members::lookup::User;
 
 use super::Replica;
-use crate::chat::access::{DirectoryVisibility, directory_visibility};
+use crate::chat::access::{DirectoryVisibility, directory_visibility_at};
 use crate::chat::features::account::certificate;
 use crate::chat::sessions::gateway::users;
 use crate::types::id::{AccountId, Log, RoomId};
@@ -22,8 +22,10 @@ impl Replica {
     /// A room's name. Returns `None` if the room has no name here, or `account` may not know of it.
     pub fn visible_room_name(&self, account: AccountId, room: RoomId) -> Option<String> {
         let state = &self.chat.state;
+        // The last timestamp lags behind the clock, which can only make a ban seem to last longer.
+        let now_ms = self.node.clock.last().ms();
         let is_in_directory =
-            directory_visibility(state, account, room) != DirectoryVisibility::Nothing;
+            directory_visibility_at(state, now_ms, account, room) != DirectoryVisibility::Nothing;
 
         // The name of an unlisted public room is no secret, except from external members.
         let is_visible =

@@ -315,7 +315,7 @@ impl Denied {
     ) -> Refusal {
         match (self, state.name(room)) {
             (Self::Unknown, _) => no_such_room_id(),
-            (Self::Removal(..), _) | (_, None) => {
+            (Self::Removal(..) | Self::MaskBanned, _) | (_, None) => {
                 self.to_refusal(text!("unnamed-room", "the room"), permission)
             }
             (_, Some(name)) => self.to_refusal(name, permission),

@@ -2,14 +2,14 @@
 //!
 //! [`ListRooms`] leaves out archived rooms. [`ListAllRooms`] includes them, and first sends
 //! [`DirectoryMarks`], which say which of the listed rooms are archived or not fully public. For
-//! both, `directory_visibility` decides whether the user sees a room's details, only its name, or
+//! both, `directory_visibility_at` decides whether the user sees a room's details, its name, or
 //! nothing.
 
 use std::collections::BTreeSet;
 
 pub use chatty_protocol::features::room::directory::{DirectoryMarks, ListAllRooms, ListRooms};
 
-use crate::chat::access::{Permission, directory_visibility, is_public};
+use crate::chat::access::{Permission, directory_visibility_at, is_public};
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::state::imported_direct::is_group_direct;
@@ -80,7 +80,7 @@ fn collect_visible_rooms(context: &mut RequestContext<'_>) -> Option<Vec<RoomInf
         if is_group_direct(state, room) {
             continue;
         }
-        let visibility = directory_visibility(state, requester, room);
+        let visibility = directory_visibility_at(state, context.clock_ms(), requester, room);
         let watcher_count = watchers.get(&room).map_or(0, BTreeSet::len);
         list.extend(context.room_info(room, visibility, watcher_count));
     }
