@@ -210,6 +210,7 @@ impl Chat {
         // Updates the conversation lists of the sessions that follow their account.
         self.follow_timeout(node, now);
         self.balance(node, now);
+        self.app_bans_timeout(node, now);
         self.subscriptions_timeout(node, now);
         self.show_withheld(node, now);
         activity::watchers::handle_timeout(self, node, now);

@@ -503,6 +503,8 @@ mod seeded {
         LostNameIsFree = "lost-name-is-free",
         /// An app can send a private reply in any room.
         AppRepliesAnywhere = "app-replies-anywhere",
+        /// An app's event stream doesn't get a room back when its responsible user does.
+        AppStaysUnsubscribed = "app-stays-unsubscribed",
         /// No audit entry is written when the provider refuses a user.
         RefusalUnaudited = "refusal-unaudited",
         /// An app can hold a role.

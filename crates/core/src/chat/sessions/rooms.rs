@@ -12,6 +12,7 @@
 //! - `dependents` updates group conversations and reports after members or roles have changed.
 //! - `modes` has the queries about sessions that the handlers of room settings need.
 
+mod app_streams;
 pub(crate) mod authorize;
 pub(crate) mod create;
 pub(crate) mod creations;

@@ -47,6 +47,19 @@ impl Sessions {
         })
     }
 
+    /// An account's event streams that don't have a room open.
+    pub(crate) fn streams_without(
+        &self,
+        account: AccountId,
+        room: RoomId,
+    ) -> impl Iterator<Item = SessionId> + '_ {
+        self.taking_direct(account).filter(move |id| {
+            self.all.get(id).is_some_and(|session| {
+                session.is_api() && session.is_welcomed() && !session.rooms.contains_key(&room)
+            })
+        })
+    }
+
     /// The rooms that an event stream has open. Returns `None` for any other session.
     #[cfg(any(test, feature = "kit"))]
     pub(crate) fn streamed_rooms(&self, id: SessionId) -> Option<Vec<RoomId>> {
@@ -103,7 +116,7 @@ impl Chat {
     }
 
     /// If a session is an event stream, opens all of its account's rooms in it.
-    pub(super) fn start_stream(&mut self, now_ms: u64, id: SessionId) {
+    pub(super) fn start_stream(&mut self, now: Now, now_ms: u64, id: SessionId) {
         let session = self.sessions.all.get(&id);
         let is_stream = session.is_some_and(|session| session.is_api() && session.client.direct);
         if !is_stream {
@@ -113,7 +126,7 @@ impl Chat {
         let account = self.sessions.account(id);
         let rooms: Vec<RoomId> = self.state.memberships(account).collect();
         for room in rooms {
-            self.stream_room(now_ms, id, room);
+            self.stream_room_or_wait(now, now_ms, id, room);
         }
     }
 
@@ -123,14 +136,7 @@ impl Chat {
             return;
         }
 
-        let sessions = &self.sessions;
-        let is_api_without_room = |id: &SessionId| {
-            sessions.all.get(id).is_some_and(|session| {
-                session.is_api() && session.is_welcomed() && !session.rooms.contains_key(&room)
-            })
-        };
-        let streams: Vec<SessionId> =
-            sessions.taking_direct(account).filter(is_api_without_room).collect();
+        let streams: Vec<SessionId> = self.sessions.streams_without(account, room).collect();
         for id in streams {
             self.stream_room(now.wall_ms, id, room);
         }

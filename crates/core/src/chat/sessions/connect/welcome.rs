@@ -80,7 +80,7 @@ impl Chat {
         let clock_ms = node.clock.client_time_ms(now);
 
         // An event stream of the HTTP API lists no rooms, and gets all of its account's instead.
-        self.start_stream(clock_ms, id);
+        self.start_stream(now, clock_ms, id);
 
         for closed_room in &closed {
             self.explain_closed_room(node, clock_ms, id, account, attach.minor, closed_room);

@@ -68,6 +68,7 @@ impl Chat {
         if let Some(reach) = Reach::of(event) {
             self.update_dependents(node, now, reach);
         }
+        self.review_apps_after(node, now, event);
     }
 }
 

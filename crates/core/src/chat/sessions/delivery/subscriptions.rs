@@ -53,6 +53,8 @@ pub(crate) struct Subscriptions {
     pub(crate) people: PeopleWatchers,
     /// When the next flush takes place. `None` if none is scheduled.
     flush_at: Option<Time>,
+    /// When the first ban expires that keeps an app's event stream out of a room.
+    pub(crate) app_review_at: Option<Time>,
 }
 
 /// One room's subscribers, and what they have been sent.
@@ -141,8 +143,8 @@ impl Subscriptions {
         }
     }
 
-    pub(crate) const fn next_deadline(&self) -> Option<Time> {
-        self.flush_at
+    pub(crate) fn next_deadline(&self) -> Option<Time> {
+        self.flush_at.into_iter().chain(self.app_review_at).min()
     }
 
     /// Panics if the subscriptions are inconsistent or exceed their bound. `open` lists the
