@@ -299,8 +299,11 @@ impl RequestContext<'_> {
     /// Whether `user` is someone whom the requester can add or admit to rooms. This does not check
     /// the requester's permission in any room.
     pub(crate) fn can_add(&self, user: AccountId) -> bool {
+        // Blocking a person also keeps their apps from adding the user.
+        let requester = self.account();
+        let mut requesters = self.state().person_behind(requester).into_iter().chain([requester]);
         let has_blocked_requester =
-            ignores(self.state(), user, self.account()) && !bug!(BlockerAdded);
+            requesters.any(|other| ignores(self.state(), user, other)) && !bug!(BlockerAdded);
         !has_blocked_requester
             && self.state().account_kind(user).can(Ability::BeAddedToRoom)
             && !access::is_removed(self.state(), self.clock_ms(), user)

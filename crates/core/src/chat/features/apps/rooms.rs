@@ -9,7 +9,7 @@
 //! it is the author of its own `added` register.
 
 use super::*;
-use crate::chat::access::{Permission, removal_of};
+use crate::chat::access::{Permission, is_banned_by_mask, removal_of};
 use crate::chat::author::Author;
 use crate::chat::features::moderation::admit::{check_admissible, not_addable};
 use crate::chat::features::room::policy::make_private;
@@ -106,6 +106,7 @@ fn check_can_add(
     // Unlike a moderator, an app can't undo a kick or a ban. Nor can it add a visitor, who has no
     // account, or an external member.
     let is_kept_out = removal_of(state, now_ms, user, room).is_some()
+        || is_banned_by_mask(state, room, user)
         || context.access().is_address_banned(now_ms, room, user)
         || state.is_visitor(user)
         || state.is_external(user);
