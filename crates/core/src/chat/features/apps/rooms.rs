@@ -17,6 +17,7 @@ use crate::chat::features::timeline::pins::{Pin, Place};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{FeatureHandler, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::types::audit::AuditAction;
 use crate::types::message::MessageRef;
 
 impl FeatureHandler for CreateAppRoom {
@@ -135,7 +136,7 @@ impl FeatureHandler for ChangeAppRoom {
     const ACCESS: Access<Self> = Access::new(
         Scopes::BOT,
         Needs::Rule("Has created the room, which its responsible user moderates", require_creator),
-        Audit::None,
+        Audit::One(&[AuditAction::UserAdded]),
     );
     const COST: u64 = 2 * cost::WRITE;
 

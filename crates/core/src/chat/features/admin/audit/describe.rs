@@ -140,7 +140,10 @@ fn describe_in_room(
         kinds::INVITED if user != actor && !bug!(AdmissionUnaudited) => {
             draft(Action::UserAdmitted).target(user)
         }
-        kinds::ADDED if moderates(state, room, actor) => draft(Action::UserAdded).target(user),
+        // An app adds people with the authority of its responsible user, who moderates the room.
+        kinds::ADDED if actor.is_app() || moderates(state, room, actor) => {
+            draft(Action::UserAdded).target(user)
+        }
         kinds::VOICED => {
             let is_voiced = kinds::voiced(room, user).decode(value)?;
             let action = if is_voiced { Action::VoiceGiven } else { Action::VoiceRemoved };
