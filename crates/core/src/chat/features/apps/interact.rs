@@ -288,7 +288,7 @@ pub(super) const MAY_REPLY_RULE: &str = "Can react there, or answers that user's
 
 /// Checks that the requesting app can show something privately to a user in a room. It can if it
 /// answers their recent interaction there, if the room is its direct conversation with them, or if
-/// it has the permission to react there.
+/// it has the permission to react there and they can see the room.
 pub(super) fn require_may_reply(
     context: &RequestContext<'_>,
     user: AccountId,
@@ -297,9 +297,28 @@ pub(super) fn require_may_reply(
     let app = context.account();
     let is_answer = context.interactions().can_answer(context.now.time, app, user, room);
     if is_answer || bug!(AppRepliesAnywhere) || room == RoomId::direct(app, user) {
-        return Ok(());
+        return require_may_address(context, user);
     }
-    context.authorize(room, Permission::React)
+
+    // The app's own access comes first, so that an outsider can't learn who is in the room.
+    context.authorize(room, Permission::React)?;
+    require_may_address(context, user)?;
+    context.check_access_of(user, room, Permission::Watch).map_err(|_| {
+        let reason = "that user can't see this room, so they would not see the reply";
+        (ErrorReason::PersonNotIn, reason.into())
+    })
+}
+
+/// The manual's description of the rule that [`require_may_address`] checks.
+pub(super) const MAY_ADDRESS_RULE: &str = "Can write to that user";
+
+/// Checks that the requesting app can send anything to a user. As with a direct message, an external
+/// member must share a room with it.
+pub(super) fn require_may_address(
+    context: &RequestContext<'_>,
+    user: AccountId,
+) -> Result<(), Refusal> {
+    context.state().check_can_converse(context.account(), user)
 }
 
 /// The app that made a button, and the room in which the button appears.
@@ -408,7 +427,13 @@ impl FeatureHandler for ReplyPrivately {
 }
 
 impl FeatureHandler for AcknowledgeInteraction {
-    const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::BOT,
+        Needs::Rule(MAY_ADDRESS_RULE, |request, context| {
+            require_may_address(context, request.user)
+        }),
+        Audit::None,
+    );
     const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {

@@ -13,8 +13,8 @@
 //! and check the input against the layout.
 
 use super::interact::{
-    Delivery, MAY_REPLY_RULE, require_app_reads, require_can_post, require_may_reply,
-    send_delivery, source_changed, start_interaction,
+    Delivery, MAY_ADDRESS_RULE, MAY_REPLY_RULE, require_app_reads, require_can_post,
+    require_may_address, require_may_reply, send_delivery, source_changed, start_interaction,
 };
 use super::*;
 use crate::chat::access::Permission;
@@ -49,7 +49,7 @@ impl FeatureHandler for ShowView {
             // A form can stay open for longer than servers remember the interaction that opened it.
             // A modal still can't appear unasked: a client only opens one that its user has
             // triggered.
-            ViewPlace::Modal(_) => Ok(()),
+            ViewPlace::Modal(_) => require_may_address(context, request.user),
             _ => require_may_reply(context, request.user, request.content.room),
         }),
         Audit::None,
@@ -266,7 +266,13 @@ impl FeatureHandler for UseShortcut {
 }
 
 impl FeatureHandler for AnswerForm {
-    const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::BOT,
+        Needs::Rule(MAY_ADDRESS_RULE, |request, context| {
+            require_may_address(context, request.user)
+        }),
+        Audit::None,
+    );
     const COST: u64 = cost::LOOKUP;
 
     fn has_bounded_list(&self) -> bool {

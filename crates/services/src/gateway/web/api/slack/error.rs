@@ -81,6 +81,7 @@ impl From<ApiError> for SlackError {
             StatusCode::UNAUTHORIZED => "invalid_auth",
             StatusCode::REQUEST_TIMEOUT => "request_timeout",
             StatusCode::PAYLOAD_TOO_LARGE => "msg_too_long",
+            _ if has_reason(ErrorReason::PersonNotIn) => "user_not_in_channel",
             StatusCode::BAD_REQUEST | StatusCode::LENGTH_REQUIRED => "invalid_arguments",
             _ if has_reason(ErrorReason::NoSuchRoom) => "channel_not_found",
             _ if has_reason(ErrorReason::NoSuchPerson) => "user_not_found",
