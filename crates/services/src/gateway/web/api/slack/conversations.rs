@@ -244,7 +244,10 @@ pub(super) async fn members(call: &mut Call, arguments: &Arguments) -> Outcome {
 }
 
 /// A room's members, without the users who only watch it.
-async fn room_members(call: &mut Call, room: String) -> Result<Vec<AccountId>, SlackError> {
+pub(super) async fn room_members(
+    call: &mut Call,
+    room: String,
+) -> Result<Vec<AccountId>, SlackError> {
     let mut members = Vec::new();
     for item in call.request(|request| Who { request, room }.into()).await? {
         if let Item::Participants(list) = item {
