@@ -8,7 +8,7 @@ use chatty_protocol::features::account::login::LoggedIn;
 use chatty_protocol::features::members::lookup::User;
 
 use super::Replica;
-use crate::chat::access::{DirectoryVisibility, directory_visibility_at};
+use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility_at};
 use crate::chat::features::account::certificate;
 use crate::chat::sessions::gateway::users;
 use crate::types::id::{AccountId, Log, RoomId};
@@ -41,6 +41,19 @@ impl Replica {
         match state.direct_with(room, account) {
             Some(other) => format!("@{}", state.display_name(other)),
             None => self.visible_room_name(account, room).unwrap_or_else(|| room.to_string()),
+        }
+    }
+
+    /// Whether the gate would let `account` post in a room or a direct conversation at `now_ms`. Ask
+    /// this only about a conversation that this account has itself chosen.
+    pub fn can_post(&self, now_ms: u64, account: AccountId, room: RoomId) -> bool {
+        let state = &self.chat.state;
+        match state.direct_with(room, account) {
+            Some(other) => self.chat.permit_direct(account, other).is_ok(),
+            None => {
+                state.name(room).is_some()
+                    && self.chat.check_access(now_ms, account, room, Permission::Say).is_ok()
+            }
         }
     }
 

@@ -126,6 +126,38 @@ fn check_input(
     ))
 }
 
+/// Checks that the requester can see each room that they have chosen, and may know each user. The
+/// app acts on these choices with its own access. Values that the app has preset need no check.
+fn check_choices(
+    context: &RequestContext<'_>,
+    app: AccountId,
+    layout: &Layout,
+    values: &[Vec<String>],
+) -> Result<(), Refusal> {
+    let requester = context.account();
+    for (control, values) in layout.controls().zip(values) {
+        for value in values.iter().filter(|value| !control.initial.contains(value)) {
+            if matches!(control.kind, ControlKind::Room | ControlKind::Rooms)
+                && let Ok(room) = value.parse::<RoomId>()
+                && room != RoomId::direct(app, requester)
+            {
+                context.authorize_conversation(room, Permission::Watch)?;
+            }
+
+            if matches!(control.kind, ControlKind::User | ControlKind::Users)
+                && let Ok(user) = value.parse::<AccountId>()
+                && context.state().hides_user(requester, user)
+            {
+                return Err((
+                    ErrorReason::NoSuchPerson,
+                    text!("no-such-account", "there is no such account"),
+                ));
+            }
+        }
+    }
+    Ok(())
+}
+
 impl FeatureHandler for UseControl {
     const ACCESS: Access<Self> = Access::new(
         Scopes::ACCOUNT,
@@ -175,6 +207,7 @@ impl FeatureHandler for UseControl {
             _ => return Err(source_changed()),
         };
         check_input(self, &origin, &layout)?;
+        check_choices(context, app, &layout, &self.values)?;
 
         let input = ControlInput::new(
             origin,

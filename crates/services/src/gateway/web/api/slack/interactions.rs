@@ -324,14 +324,27 @@ impl<'a> Builder<'a> {
         Ok(payload)
     }
 
+    /// Whether the user can post in a conversation. They must not direct the app's answer elsewhere.
+    async fn can_user_post(&self, room: RoomId) -> Result<bool, SlackError> {
+        let user = self.interaction.user;
+        if room == RoomId::direct(self.call.account(), user) {
+            return Ok(true);
+        }
+
+        let now_ms = self.call.now_ms();
+        let can_post = move |replica: &Replica| replica.can_post(now_ms, user, room);
+        Ok(inspect(&self.call.gateway, can_post).await?)
+    }
+
     /// Starts the payload for a submitted form. It has a `response_url` for each room that was
-    /// chosen in a control with `response_url_enabled`.
+    /// chosen in a control with `response_url_enabled`, if the user can post there.
     async fn submission(&self, input: &ControlInput, source: &Value) -> Outcome {
         let mut urls = Vec::new();
         for (control, values) in input.layout.controls().zip(&input.values) {
             let Some(value) = values.first() else { continue };
             if let Ok(room) = value.parse::<RoomId>()
                 && actions::element(source, control)["response_url_enabled"] == true
+                && self.can_user_post(room).await?
             {
                 let target = ResponseTarget::new(self.interaction.user, room);
                 urls.push(json!({
