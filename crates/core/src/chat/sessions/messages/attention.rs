@@ -22,7 +22,7 @@ use super::format;
 use super::mentions::{at_mentions, mentioned_groups, mentioned_users, mentions};
 use super::send::{content_hash, manner_of};
 use crate::bugs::bug;
-use crate::chat::access::{Permission, Scope, check_active};
+use crate::chat::access::{Permission, Scope, check_active, is_app_kept_out};
 use crate::chat::gate::Writable;
 use crate::chat::notifications::activity;
 use crate::chat::registers::ACTIVITY_USED;
@@ -36,7 +36,7 @@ use crate::types::attention::{Attention, GroupMention, RoomMention};
 use crate::types::event::{
     BODY_BYTES_MAX, Body, Direct, GROUP_MENTIONS_MAX, Identity, MENTIONS_MAX, Msg, TrailingFields,
 };
-use crate::types::id::{AccountId, Mid};
+use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::mentioned::MentionedUsers;
 use crate::types::message::{Extras, MessageDetails};
 use crate::types::time::{Hlc, Key, Now};
@@ -68,9 +68,11 @@ struct Addressees {
 
 impl Addressees {
     /// Drops the recipients who are not reachable, and then those beyond [`MENTIONS_MAX`].
-    fn trim_recipients(&mut self, chat: &Chat, now_ms: u64) {
+    fn trim_recipients(&mut self, chat: &Chat, now_ms: u64, room: RoomId) {
         let Self { recipients, groups, .. } = self;
-        recipients.retain(|user| is_reachable(chat, now_ms, *user));
+        recipients.retain(|user| {
+            is_reachable(chat, now_ms, *user) && !is_app_kept_out(&chat.state, now_ms, *user, room)
+        });
 
         if recipients.len() > MENTIONS_MAX {
             // A large group must not leave a later one without anybody. So users who are in no
@@ -142,9 +144,9 @@ impl Draft<'_> {
         }
 
         if self.is_from_bot() {
-            addressees.trim_recipients(chat, now_ms);
+            addressees.trim_recipients(chat, now_ms, self.to.room());
         } else {
-            check_reachable(chat, now_ms, &addressees.recipients)?;
+            check_reachable(chat, now_ms, self.to.room(), &addressees.recipients)?;
             self.check_recipient_count(addressees.recipients.len())?;
         }
 
@@ -460,7 +462,19 @@ fn is_reachable(chat: &Chat, now_ms: u64, user: AccountId) -> bool {
 }
 
 /// Refuses an urgent message if one of its recipients is not reachable.
-fn check_reachable(chat: &Chat, now_ms: u64, recipients: &[AccountId]) -> Result<(), Refusal> {
+fn check_reachable(
+    chat: &Chat,
+    now_ms: u64,
+    room: RoomId,
+    recipients: &[AccountId],
+) -> Result<(), Refusal> {
+    if recipients.iter().any(|user| is_app_kept_out(&chat.state, now_ms, *user, room)) {
+        return Err((
+            ErrorReason::NoSuchPerson,
+            text!("app-not-in-room", "that app is no longer in this room"),
+        ));
+    }
+
     let inactive = recipients.iter().find(|user| !is_reachable(chat, now_ms, **user));
     let Some(user) = inactive else { return Ok(()) };
 
