@@ -16,7 +16,7 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, 
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::{self, USER_GROUP};
 use crate::chat::state::ReplicatedState;
-use crate::chat::state::account_kinds::Ability;
+use crate::chat::state::account_kinds::{Ability, not_a_person};
 use crate::text;
 use crate::types::id::AccountId;
 use crate::wire::session::{ErrorReason, validate_nick};
@@ -140,6 +140,12 @@ impl FeatureHandler for SetUserGroup {
         };
         let members = list_to_write(&self.members, MEMBERS_MAX)?;
         let editors = list_to_write(&self.editors, EDITORS_MAX)?;
+
+        // A group never alerts an app. One that an older version has accepted may stay.
+        let current = context.state().user_group_members(name);
+        if members.iter().flatten().any(|member| member.is_app() && !current.contains(member)) {
+            return Err(not_a_person());
+        }
 
         // An external member can't hold a role, so `require_able` refuses them as an editor.
         for editor in editors.iter().flatten() {
