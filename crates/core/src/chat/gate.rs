@@ -324,9 +324,9 @@ fn outside_scope(scope: Scope, device: DeviceScope, allowed: Scopes) -> Refusal 
         _ if allowed == Scopes::BOT && scope != Scope::ApiToken => "only an app can do that".into(),
         Scope::Anonymous | Scope::Webhook => "attach first".into(),
         Scope::Visitor => "you need an account for that; register first".into(),
-        Scope::ApiToken | Scope::Bot => {
-            "an API token can only read and post; log in to do that".into()
-        }
+        // Nobody can log in to an app's account, so the advice below would mislead.
+        Scope::Bot => "an app can't do that; a person has to".into(),
+        Scope::ApiToken => "an API token can only read and post; log in to do that".into(),
         Scope::Guest | Scope::Login => {
             text!("devices-need-login", "register first, to use your account on other devices")
         }

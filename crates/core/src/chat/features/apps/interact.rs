@@ -156,7 +156,8 @@ pub(super) fn start_interaction(
     let (_, setup) = require_app(state, app)?;
 
     // An app can be paused, or limited to posting, because of its responsible user's account.
-    check_active(state, now_ms, app, Scope::Bot).map_err(|_| not_connected(context, app))?;
+    check_active(state, now_ms, app, Scope::Bot)
+        .map_err(|(_, reason)| (ErrorReason::Conflict, reason))?;
     if state.can_only_post(app) {
         return Err((ErrorReason::Conflict, posting_only()));
     }
