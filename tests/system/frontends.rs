@@ -5,6 +5,7 @@ mod apps;
 mod browser;
 mod budgets;
 pub mod file_urls;
+mod hidden_facts;
 mod http2;
 mod irc_clients;
 mod irc_listener;

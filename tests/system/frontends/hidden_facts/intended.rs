@@ -1,0 +1,79 @@
+//! The only ways in which a reader's answers may differ.
+//!
+//! One more is left out of the requests: whoever tries to create a room learns whether its name is
+//! taken. So no request creates or joins a name that is free at first.
+
+use serde_json::Value;
+
+use super::Change;
+use super::team::{KICKED_APP, POSTING_APP};
+
+/// The beginnings of the requests whose success comes with a new ID or URL each time.
+const CREATING: [&str; 5] = [
+    "POST /rooms/",
+    "apps.connections.open",
+    "chat.postMessage",
+    "files.getUploadURLExternal",
+    "views.publish",
+];
+
+/// Whether a change is meant to turn the answer `old` into `new`.
+pub fn is_intended(change: Change, reader: &str, request: &str, old: &str, new: &str) -> bool {
+    let has_new_name = request.contains("vault");
+    match (change, reader) {
+        // Someone who was removed is told so if they name the room, even by a name that they have
+        // guessed. They could also learn that the name is taken by trying to create it.
+        (Change::Name, KICKED_APP) => has_new_name && new.contains("removed you from vault"),
+        // An app that can only post is still a member, and names the room to post in it.
+        (Change::Name, POSTING_APP) => has_new_name || new.replace("vault", "den") == old,
+        _ => false,
+    }
+}
+
+/// An HTTP response without the parts that differ even if nothing has changed.
+pub fn stable_response(request: &str, status: u16, body: &str) -> String {
+    // A stream's position counts all of the cluster's events, including the hidden ones.
+    if request.starts_with("GET /events") {
+        let is_event = |line: &&str| !line.is_empty() && !line.starts_with(':');
+        let lines = body.lines().filter(is_event).filter(|line| !line.starts_with("id: "));
+        return format!("{status} {}", lines.collect::<Vec<_>>().join("\n"));
+    }
+
+    let Ok(mut json) = serde_json::from_str::<Value>(body) else {
+        return format!("{status} {body}");
+    };
+    let is_success = status == 200 && json["ok"] != false;
+    if is_success && CREATING.iter().any(|start| request.starts_with(start)) {
+        return "created".into();
+    }
+
+    // An app that can only post reads its own messages, and each round adds some.
+    if request.starts_with("conversations.history")
+        && let Some(Value::Array(messages)) = json.get_mut("messages")
+    {
+        messages.retain(|message| message["app_id"].is_null());
+    }
+    remove_current_time(&mut json);
+    format!("{status} {json}")
+}
+
+/// Removes the fields of Slack's user list and user objects that hold the current time.
+fn remove_current_time(json: &mut Value) {
+    match json {
+        Value::Array(items) => items.iter_mut().for_each(remove_current_time),
+        Value::Object(fields) => {
+            fields.remove("cache_ts");
+            if fields.contains_key("deleted") {
+                fields.remove("updated");
+            }
+            fields.values_mut().for_each(remove_current_time);
+        }
+        _ => {}
+    }
+}
+
+/// Whether an IRC reply differs even if nothing has changed. That is so for the server's time, and
+/// for how long a user has been idle.
+pub fn is_clock_reply(numeric: &str) -> bool {
+    matches!(numeric, "391" | "317")
+}
