@@ -35,6 +35,7 @@ mod monitoring;
 mod previews;
 mod provider;
 mod push;
+mod reader;
 mod room_import;
 mod settings;
 mod sites;
@@ -76,6 +77,7 @@ pub use checkpoint::Checkpoint;
 pub use import_log::ImportBlocked;
 pub use import_registers::{ImportedState, StateOutcome};
 pub use webhooks::WebhookNames;
+pub use reader::{ChatRoles, ReaderView, VisibleRoom};
 
 /// The state machine of one server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -1,7 +1,7 @@
-//! The lookups that the HTTP API and the IRC gateway make directly in the server's state.
+//! Lookups directly in the server's state, which bypass the sessions and their gate.
 //!
-//! Both normally act through client sessions, in which the core checks every request. The methods
-//! here bypass the sessions, so they check access only where their documentation says so.
+//! They check access only where their documentation says so. To look up a room or a user, a gateway
+//! uses a [`ReaderView`](super::ReaderView) instead.
 
 use chatty_protocol::features::account::certificate::Fingerprint;
 use chatty_protocol::features::account::login::LoggedIn;

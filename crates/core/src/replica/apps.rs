@@ -1,5 +1,6 @@
 //! What the gateway for apps needs from the core apart from client sessions. An *app* is a program
-//! that uses chatty's imitation of Slack's API. Nothing here checks access.
+//! that uses chatty's imitation of Slack's API. The lookups of rooms and webhooks here
+//! check no access, so the gateway reaches them only through a [`ReaderView`](super::ReaderView).
 //!
 //! Besides lookups, this file *seals* data: it encrypts the data with the cluster's token key, so
 //! that any server can later *open* it and none has to store it. Three things are sealed:

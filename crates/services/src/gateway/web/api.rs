@@ -22,6 +22,7 @@ mod output;
 mod parameters;
 mod error;
 mod call;
+mod lookup;
 mod rooms;
 mod history;
 mod activity;

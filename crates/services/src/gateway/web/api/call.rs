@@ -21,7 +21,6 @@ use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selecti
 use chatty_core::chat::features::{Feature, Query, Response, Who};
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RequestId, RoomId};
-use chatty_core::replica::Replica;
 use chatty_core::session::{
     Attach, CLIENT_MINOR, Direct, ErrorReason, Item, Level, Line, Page, Request, RoomInfo, Target,
     Welcome, by_id,
@@ -119,16 +118,6 @@ pub(super) async fn attach(
         Ok((session, welcome))
     };
     Ok(with_timeout(attached).await?)
-}
-
-/// Runs `read` on the server's state machine, in the event loop, and returns its result. No session
-/// is involved, so no access rules apply.
-pub(super) async fn inspect<T: Send + 'static>(
-    gateway: &WebGateway,
-    read: impl FnOnce(&Replica) -> T + Send + 'static,
-) -> Result<T, ApiError> {
-    let found = gateway.0.inbox.request(|replica, _| read(replica)).await;
-    found.ok_or_else(|| ApiError::unavailable("the server is stopping; try another one"))
 }
 
 /// The response among the items that answer a request of type `R`.

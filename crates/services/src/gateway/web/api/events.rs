@@ -35,9 +35,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::time::{Instant, timeout_at};
 
-use super::call::{Call, attach, inspect};
+use super::call::{Call, attach};
 use super::cursor::{Cursor, LastEventId};
 use super::error::ApiError;
+use super::lookup::{inspect, inspect_as};
 use super::objects::{Change, Message};
 use super::output::Output;
 use super::parameters::{LAST_EVENT_ID, Number};
@@ -263,7 +264,7 @@ impl EventStream {
         }
         let account = self.account;
         let name =
-            inspect(&self.gateway, move |replica| replica.conversation_name(account, room)).await?;
+            inspect_as(&self.gateway, account, move |view| view.conversation_name(room)).await?;
         self.names.insert(room, name.clone());
         Ok(name)
     }

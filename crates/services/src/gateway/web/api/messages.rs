@@ -24,9 +24,10 @@ use chatty_runtime::gateway::local::Rejection;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::call::{Call, Conversation, inspect, response_to};
+use super::call::{Call, Conversation, response_to};
 use super::error::ApiError;
 use super::input::{Json, NoQuery};
+use super::lookup::inspect;
 use super::parameters::{Account, IDEMPOTENCY_KEY, MessageId, MessageQuery};
 use crate::gateway::web::idempotency::IdempotencyKey;
 use chatty_core::chat::features::AlsoAnsweredBy as _;

@@ -3,8 +3,8 @@
 //!
 //! `routes` gives each handler its path. A handler takes the authenticated request, the query and
 //! the body, where `()` stands for no body. It gets its data in one of two ways: `call.request`
-//! sends a request to the core and returns the items of the response, and `inspect` reads this
-//! server's state directly.
+//! sends a request to the core and returns the items of the response, and `inspect_as` reads what
+//! the caller may know of this server's state.
 //!
 //! The doc comments on the JSON types appear in the OpenAPI description, so they address the API's
 //! user.
@@ -18,9 +18,10 @@ use chatty_core::session::{CloseMode, ErrorReason, Item, Mode, RoomInfo, by_id};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::call::{Call, inspect};
+use super::call::Call;
 use super::error::ApiError;
 use super::input::{Json, NoQuery};
+use super::lookup::inspect_as;
 
 /// The token's account.
 #[derive(Serialize, JsonSchema)]
@@ -60,7 +61,7 @@ struct Room {
 pub(super) async fn list(mut call: Call, _: NoQuery, (): ()) -> Result<Json<Rooms>, ApiError> {
     let items = call.request(|request| ListRooms { request }.into()).await?;
     let account = call.account();
-    let memberships = inspect(&call.gateway, move |replica| replica.memberships(account)).await?;
+    let memberships = inspect_as(&call.gateway, account, |view| view.memberships()).await?;
     let joined_rooms: BTreeSet<_> = memberships.into_iter().collect();
 
     // A long list comes in several items.
@@ -95,7 +96,7 @@ pub(super) async fn direct_conversations(
     (): (),
 ) -> Result<Json<DirectConversations>, ApiError> {
     let account = call.account();
-    let mut users = inspect(&call.gateway, move |replica| replica.correspondents(account)).await?;
+    let mut users = inspect_as(&call.gateway, account, |view| view.correspondents()).await?;
     users.sort_by(|(_, nick_a), (_, nick_b)| nick_a.cmp(nick_b));
     let conversations = users.into_iter().map(|(user, nick)| DirectConversation {
         room: format!("@{nick}"),

@@ -12,18 +12,18 @@ use std::sync::Arc;
 use chatty_core::chat::features::apps::EditAsApp;
 use chatty_core::chat::features::timeline::annotations::DeleteMessage;
 use chatty_core::event::Identity;
-use chatty_core::id::{AccountId, Mid, RoomId};
-use chatty_core::session::{Line, by_id};
+use chatty_core::id::{Mid, RoomId};
+use chatty_core::session::Line;
 use chatty_core::types::message::{Extras, Reply};
 use chatty_core::types::message_link;
 use hyper::StatusCode;
 use serde_json::{Value, json};
 
 use super::super::call::{Call, Conversation};
+use super::super::lookup::inspect_as;
 use super::super::messages::Destination;
 use super::super::parameters::{Account, MessageId};
 use super::content::Content;
-use super::conversations::room_members;
 use super::ids::{self, channel_id, find_channel, find_message, ts};
 use super::{ApiError, Arguments, Client, Outcome, SlackError, objects};
 use crate::gateway::web::edit_locks::EditLock;
@@ -97,7 +97,9 @@ pub(super) async fn post_ephemeral(call: &mut Call, arguments: &Arguments) -> Ou
     let room = match find_channel(call, &channel).await {
         Ok(Conversation { id: room, .. }) => {
             let is_direct = room == RoomId::direct(call.account(), user);
-            if !is_direct && is_known_outsider(call, room, user).await {
+            let is_member =
+                inspect_as(&call.gateway, call.account(), move |view| view.is_member(room, user));
+            if !is_direct && is_member.await? == Some(false) {
                 return Err(SlackError::new("user_not_in_channel", "that user would not see it"));
             }
             room
@@ -111,15 +113,6 @@ pub(super) async fn post_ephemeral(call: &mut Call, arguments: &Arguments) -> Ou
     let reply_id = call.new_mid()?;
     content.reply_privately(call, user, room, reply_id).await?;
     Ok(content.warn(json!({ "message_ts": ts(reply_id) })))
-}
-
-/// Whether the app can read a room's members, and the user is not among them. An app that can't
-/// read them must get the same answer for every user.
-async fn is_known_outsider(call: &mut Call, room: RoomId, user: AccountId) -> bool {
-    let members = room_members(call, by_id(room, "room")).await;
-
-    // A room that is hidden from the app reads as empty.
-    members.is_ok_and(|members| !members.is_empty() && !members.contains(&user))
 }
 
 /// An existing message that a call acts on.

@@ -27,7 +27,8 @@ use chatty_core::types::layout::Layout;
 use chatty_core::types::to_bytes;
 use serde_json::{Value, json};
 
-use super::super::call::{Call, inspect};
+use super::super::call::Call;
+use super::super::lookup::inspect_as;
 use super::{SlackError, ids, users};
 
 /// The bytes that a message needs besides its text and its buttons.
@@ -246,16 +247,18 @@ pub(super) async fn directory(call: &mut Call, json: &str) -> Result<Directory, 
     }
 
     let app = call.account();
-    let filled = inspect(&call.gateway, move |replica| {
+    let filled = inspect_as(&call.gateway, app, move |view| {
         for id in slack_ids {
             if let Some(room) = ids::decode('C', &id).map(RoomId::new) {
                 directory.ids.insert(id.clone(), room.to_string());
-                if !replica.is_private_room(room) {
-                    directory.names.insert(id, replica.conversation_name(app, room));
+                if let Some(name) = view.public_room_name(room) {
+                    directory.names.insert(id, name);
                 }
             } else if let Some(user) = ids::decode('U', &id).map(AccountId::new) {
                 directory.ids.insert(id.clone(), user.to_string());
-                directory.names.insert(id, replica.user(user).nick);
+                if let Some(nick) = view.nick(user) {
+                    directory.names.insert(id, nick);
+                }
             }
         }
         directory

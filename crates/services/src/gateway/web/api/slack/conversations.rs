@@ -9,17 +9,16 @@
 //! replicated or overdue. They ignore which of the two it was, because Slack's responses have no
 //! field for that.
 
-use std::collections::BTreeSet;
-
 use chatty_core::chat::features::apps::{AppRoomChange, ChangeAppRoom, CreateAppRoom};
 use chatty_core::chat::features::{Close, LegacyRequest as _, ListRooms, Open, Topic, Who};
-use chatty_core::id::AccountId;
-use chatty_core::replica::Replica;
-use chatty_core::session::{CloseMode, Item, Mode, RoomInfo, Target};
+use chatty_core::id::{AccountId, RoomId};
+use chatty_core::replica::VisibleRoom;
+use chatty_core::session::{CloseMode, Item, Mode, Target};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::super::call::{Call, inspect};
+use super::super::call::Call;
+use super::super::lookup::inspect_as;
 use super::content::Content;
 use super::ids::{self, encode, find_channel, team_id, user_id};
 use super::{ApiError, Arguments, Outcome, SlackError, users};
@@ -67,7 +66,7 @@ struct Room {
     is_member: bool,
     is_pending_ext_shared: bool,
     unlinked: u32,
-    num_members: u32,
+    num_members: usize,
     shared_team_ids: Vec<String>,
     topic: Description,
     purpose: Description,
@@ -95,34 +94,28 @@ impl Channel {
         }
     }
 
-    /// Describes rooms, with the details that only this server's replica of the data has.
-    async fn of_rooms(call: &Call, rooms: Vec<RoomInfo>) -> Result<Vec<Self>, ApiError> {
-        let app = call.account();
+    /// Describes those of the rooms that the app may know of.
+    async fn of_rooms(call: &Call, rooms: Vec<RoomId>) -> Result<Vec<Self>, ApiError> {
         let team = team_id(call);
-        inspect(&call.gateway, move |replica| {
-            let joined: BTreeSet<_> = replica.memberships(app).into_iter().collect();
-            let channels = rooms.into_iter().map(|info| {
-                let is_member = joined.contains(&info.id);
-                Self::of_room(replica, info, &team, is_member)
-            });
-            channels.collect()
+        inspect_as(&call.gateway, call.account(), move |view| {
+            let describe = |id| Some(Self::of_room(id, view.room(id)?, &team));
+            rooms.into_iter().filter_map(describe).collect()
         })
         .await
     }
 
-    /// Describes one room. `team` is Slack's ID for the cluster, and `is_member` says whether the
-    /// app has joined the room.
-    fn of_room(replica: &Replica, info: RoomInfo, team: &str, is_member: bool) -> Self {
-        let milestones = replica.room_milestones(info.id);
+    /// Describes one room. `team` is Slack's ID for the cluster.
+    fn of_room(id: RoomId, visible: VisibleRoom, team: &str) -> Self {
+        let milestones = visible.milestones;
         let room = Room {
-            name_normalized: info.name.clone(),
-            name: info.name,
+            name_normalized: visible.name.clone(),
+            name: visible.name,
             creator: milestones.founder.map(user_id).unwrap_or_default(),
-            is_member,
-            num_members: info.participants,
+            is_member: visible.is_member,
+            num_members: visible.member_count,
             shared_team_ids: vec![team.to_owned()],
             topic: Description {
-                value: info.topic,
+                value: visible.topic,
                 creator: String::new(),
                 last_set: milestones.topic_ms / 1000,
             },
@@ -130,12 +123,12 @@ impl Channel {
         };
 
         Self {
-            id: encode('C', info.id.bits()),
+            id: encode('C', id.bits()),
             created: milestones.created_ms / 1000,
             updated: milestones.created_ms.max(milestones.topic_ms),
             is_channel: true,
-            is_mpim: info.id.is_conversation(),
-            is_private: replica.is_private_room(info.id),
+            is_mpim: id.is_conversation(),
+            is_private: visible.is_private,
             is_archived: milestones.is_archived,
             context_team_id: team.to_owned(),
             room: Some(room),
@@ -206,13 +199,13 @@ async fn visible_channels(call: &mut Call) -> Result<Vec<Channel>, SlackError> {
     let mut rooms = Vec::new();
     for item in call.request(|request| ListRooms { request }.into()).await? {
         if let Item::Rooms(list) = item {
-            rooms.extend(list.rooms);
+            rooms.extend(list.rooms.iter().map(|room| room.id));
         }
     }
     let mut channels = Channel::of_rooms(call, rooms).await?;
 
     let app = call.account();
-    let users = inspect(&call.gateway, move |replica| replica.correspondents(app)).await?;
+    let users = inspect_as(&call.gateway, app, |view| view.correspondents()).await?;
     for (user, _nick) in users {
         // The app's conversation with itself is where its unfinished uploads wait.
         if user != app {
@@ -228,9 +221,15 @@ pub(super) async fn info(call: &mut Call, channel: &str) -> Outcome {
     if let Target::Account(user) = conversation.target {
         return Ok(json!({ "channel": Channel::direct(call, user) }));
     }
-    let room = call.find_room(&conversation.name).await?;
+    describe_room(call, conversation.id).await
+}
+
+/// The response that describes a room. It sends no request, so it can't meet a rate limit, which
+/// would make a method that has already changed the room run again.
+async fn describe_room(call: &Call, room: RoomId) -> Outcome {
     let channel = Channel::of_rooms(call, vec![room]).await?.pop();
-    Ok(json!({ "channel": channel }))
+    let unknown = || SlackError::new("channel_not_found", "there is no such room");
+    Ok(json!({ "channel": channel.ok_or_else(unknown)? }))
 }
 
 /// `conversations.members`: lists a page of the IDs of a channel's members.
@@ -330,8 +329,7 @@ pub(super) async fn create(call: &mut Call, arguments: &Arguments) -> Outcome {
         .map_err(|error| SlackError::from(error).renamed("invalid_arguments", "invalid_name"))?;
 
     let room = call.find_room(&name).await?;
-    let channel = Channel::of_rooms(call, vec![room]).await?.pop();
-    Ok(json!({ "channel": channel }))
+    describe_room(call, room.id).await
 }
 
 /// `conversations.invite`: adds users to a room that the app has created.

@@ -17,7 +17,7 @@ use chatty_core::id::AccountId;
 use chatty_core::types::message::{MessageAction, MessageUpdate};
 use serde_json::{Value, json};
 
-use super::super::call::inspect;
+use super::super::lookup::inspect_as;
 use super::ids::{encode, ts, user_id};
 use super::objects::{self, Reader};
 use super::{Client, SlackError};
@@ -73,10 +73,10 @@ pub(super) async fn to_slack_events(
 ) -> Result<Vec<Value>, SlackError> {
     let room = event.room;
     let ConversationInfo { correspondent, name, is_private } =
-        inspect(&client.gateway, move |replica| ConversationInfo {
-            correspondent: replica.correspondent(app, room),
-            name: replica.conversation_name(app, room),
-            is_private: replica.is_private_room(room),
+        inspect_as(&client.gateway, app, move |view| ConversationInfo {
+            correspondent: view.correspondent(room),
+            name: view.conversation_name(room),
+            is_private: view.public_room_name(room).is_none(),
         })
         .await?;
 

@@ -25,7 +25,8 @@ use chatty_core::types::first_sixteen;
 use chatty_core::types::message::MessageRef;
 use chatty_core::types::time::{Hlc, Key};
 
-use super::super::call::{Call, Conversation, inspect};
+use super::super::call::{Call, Conversation};
+use super::super::lookup::inspect_as;
 use super::SlackError;
 
 /// The digits of Crockford's base 32.
@@ -281,7 +282,7 @@ pub(super) async fn find_channel(
     let requested_id = decode('C', channel).map(RoomId::new);
     let unknown = || SlackError::new("channel_not_found", "there is no such room");
     let name = match requested_id {
-        Some(room) => inspect(&call.gateway, move |replica| replica.visible_room_name(app, room))
+        Some(room) => inspect_as(&call.gateway, app, move |view| view.room_name(room))
             .await?
             .ok_or_else(unknown)?,
         None => channel.trim_start_matches('#').to_owned(),

@@ -16,14 +16,15 @@ use chatty_archive::slack::read_back;
 use chatty_core::chat::features::apps::{
     ControlInput, ControlOrigin, Gesture, Interaction, InteractionInput, ViewPlace,
 };
-use chatty_core::id::{AccountId, Mid, RoomId};
-use chatty_core::replica::Replica;
+use chatty_core::id::{Mid, RoomId};
+use chatty_core::replica::ReaderView;
 use chatty_core::types::button::Button;
 use chatty_core::types::layout::Control;
 use chatty_core::types::message::MessageRef;
 use serde_json::{Value, json};
 
-use super::super::call::{Call, inspect};
+use super::super::call::Call;
+use super::super::lookup::{inspect, inspect_as};
 use super::super::parameters::{Account, MessageId};
 use super::ids::{self, encode, ts, user_id};
 use super::objects::{self, Reader};
@@ -105,10 +106,14 @@ impl<'a> Builder<'a> {
         let call = client.open().await?;
         let app = call.account();
         let Interaction { user, room, .. } = *interaction;
-        let (nick, channel_name) = inspect(&call.gateway, move |replica| {
-            (replica.user(user).nick, channel_name(replica, app, user, room))
+        // An app learns who has used it, and whether they did so in a direct conversation.
+        let (nick, is_direct) = inspect_as(&call.gateway, user, move |view| {
+            (view.nick(user).unwrap_or_default(), view.correspondent(room).is_some())
         })
         .await?;
+        let is_direct = is_direct || room == RoomId::direct(app, user);
+        let channel_name =
+            inspect_as(&call.gateway, app, move |view| channel_name(view, room, is_direct)).await?;
 
         Ok(Self {
             client,
@@ -364,16 +369,15 @@ impl<'a> Builder<'a> {
 
 /// The name under which an app sees the conversation in which a user has acted. The two fixed names
 /// are Slack's.
-fn channel_name(replica: &Replica, app: AccountId, user: AccountId, room: RoomId) -> String {
-    let is_direct =
-        room == RoomId::direct(app, user) || replica.correspondent(user, room).is_some();
+fn channel_name(view: &ReaderView<'_>, room: RoomId, is_direct: bool) -> String {
     if is_direct {
         return "directmessage".into();
     }
 
     // The app learns nothing of a private room that it is not in.
-    let is_hidden = replica.is_private_room(room) && !replica.memberships(app).contains(&room);
-    if is_hidden { "privategroup".into() } else { replica.conversation_name(app, room) }
+    let name =
+        if view.has_joined(room) { view.room_name(room) } else { view.public_room_name(room) };
+    name.unwrap_or_else(|| "privategroup".into())
 }
 
 /// The control that was used, and its values. `None` if the user did something else, such as submit

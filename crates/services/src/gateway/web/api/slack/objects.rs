@@ -19,7 +19,8 @@ use chatty_core::types::mentioned::MentionedUsers;
 use chatty_core::types::message::Reaction;
 use serde_json::{Value, json};
 
-use super::super::call::{Call, inspect};
+use super::super::call::Call;
+use super::super::lookup::inspect_as;
 use super::content::Content;
 use super::ids::{self, ts, user_id};
 use super::{Arguments, Client, SlackError};
@@ -154,8 +155,7 @@ impl Reader {
         room: RoomId,
     ) -> Result<Self, SlackError> {
         let app = call.account();
-        let name =
-            inspect(&call.gateway, move |replica| replica.conversation_name(app, room)).await?;
+        let name = inspect_as(&call.gateway, app, move |view| view.conversation_name(room)).await?;
         Ok(Self { origin: client.origin.clone(), team: ids::team_id(call), room: name })
     }
 

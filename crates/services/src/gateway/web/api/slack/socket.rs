@@ -30,10 +30,11 @@ use tokio::time::{Instant, sleep_until, timeout};
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::Message;
 
-use super::super::call::{attach, inspect};
+use super::super::call::attach;
 use super::super::cursor::{Cursor, LastEventId};
 use super::directory::{Announcement, Directory};
 use super::acknowledgement::{self, Acknowledgement};
+use super::super::lookup::inspect;
 use super::ids::{self, encode};
 use super::{Client, SlackError, events, interactions};
 use crate::gateway::web::files::{StreamedResponse, streamed};

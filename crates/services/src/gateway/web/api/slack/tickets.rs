@@ -14,7 +14,8 @@ use chatty_core::types::secret::Secret;
 use chatty_core::types::to_bytes;
 use serde::{Deserialize, Serialize};
 
-use super::super::call::{Call, inspect};
+use super::super::call::Call;
+use super::super::lookup::inspect;
 use super::SlackError;
 
 /// For how long after it was opened an app can update a modal.

@@ -23,9 +23,10 @@ use chatty_runtime::files::{Spool, Transfer};
 use hyper::http::request::Parts;
 use serde_json::{Value, json};
 
-use super::super::call::{Call, Conversation, inspect};
+use super::super::call::{Call, Conversation};
 use super::super::files;
 use super::super::input::{Json, RequestBody};
+use super::super::lookup::inspect_as;
 use super::super::messages::Destination;
 use super::super::parameters::{Account, MessageId};
 use super::content::Content;
@@ -241,7 +242,7 @@ pub(super) async fn info(client: &Client, call: &mut Call, arguments: &Arguments
     // If `room` is a direct conversation of the app, the correspondent is the other user in it.
     let app = call.account();
     let correspondent =
-        inspect(&call.gateway, move |replica| replica.correspondent(app, room)).await?;
+        inspect_as(&call.gateway, app, move |view| view.correspondent(room)).await?;
     let conversation = match correspondent {
         Some(user) => ids::direct(call, user),
         None => ids::find_channel(call, channel_half)

@@ -16,7 +16,8 @@ use jiff::tz::TimeZone;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::super::call::{Call, inspect};
+use super::super::call::Call;
+use super::super::lookup::{inspect, inspect_as};
 use super::super::parameters::UserPosition;
 use super::ids::{self, encode, team_id, user_id};
 use super::{Arguments, Client, Outcome, SlackError};
@@ -183,9 +184,10 @@ pub(super) async fn find(call: &mut Call, account: AccountId) -> Result<UserProf
     if account.is_webhook() {
         let mut profile = UserProfile::default();
         profile.account = account;
-        profile.nick = inspect(&call.gateway, move |replica| replica.webhook_name(account))
-            .await?
-            .ok_or_else(missing)?;
+        profile.nick =
+            inspect_as(&call.gateway, call.account(), move |view| view.webhook_name(account))
+                .await?
+                .ok_or_else(missing)?;
         return Ok(profile);
     }
 

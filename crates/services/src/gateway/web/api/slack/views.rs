@@ -22,7 +22,8 @@ use chatty_core::types::layout::{Block, Layout};
 use chatty_core::types::to_bytes;
 use serde_json::{Value, json};
 
-use super::super::call::{Call, inspect};
+use super::super::call::Call;
+use super::super::lookup::inspect;
 use super::tickets::{Target, Ticket};
 use super::{Arguments, Outcome, SlackError, actions, content, ids, users};
 

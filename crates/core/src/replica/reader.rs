@@ -1,0 +1,200 @@
+//! [`ReaderView`], through which a gateway looks up rooms and users on behalf of an account.
+//!
+//! Gateways normally act through client sessions, in which the gate checks every request. Some of
+//! their formats need details that no request returns, such as when a room was created. The lookups
+//! here apply the same access rules, so a hidden room looks like one that doesn't exist.
+
+use super::{Replica, RoomMilestones};
+use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility_at};
+use crate::chat::registers;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::imported_direct::is_group_direct;
+use crate::chat::state::ownership::owner;
+use crate::chat::state::rules::is_archived;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::time::Now;
+
+/// The server's state, as far as one account may know it at one moment. That account is the
+/// *reader*.
+pub struct ReaderView<'a> {
+    replica: &'a Replica,
+    reader: AccountId,
+    /// The cluster time, against which bans expire.
+    now_ms: u64,
+}
+
+/// What a reader may know of a room. If they know only its name, the topic, the number of members
+/// and the milestones are empty, except for whether the room is archived.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct VisibleRoom {
+    /// The room's current name.
+    pub name: String,
+    /// Whether users can join only by invitation.
+    pub is_private: bool,
+    /// Whether the reader is a member.
+    pub is_member: bool,
+    /// The topic, or empty if there is none.
+    pub topic: String,
+    /// How many members the room has, without the users who only watch it.
+    pub member_count: usize,
+    /// Who created the room and when, when its topic was set, and whether it is archived.
+    pub milestones: RoomMilestones,
+}
+
+/// A user's roles in the whole chat.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct ChatRoles {
+    /// Whether they are an administrator or the owner.
+    pub can_administer: bool,
+    /// Whether they own the chat.
+    pub is_owner: bool,
+}
+
+impl Replica {
+    /// The lookups that a gateway can make for `reader`, whom it must have authenticated.
+    pub fn seen_by(&self, reader: AccountId, now: Now) -> ReaderView<'_> {
+        ReaderView { replica: self, reader, now_ms: self.node.clock.client_time_ms(now) }
+    }
+}
+
+impl ReaderView<'_> {
+    fn state(&self) -> &ReplicatedState {
+        &self.replica.chat.state
+    }
+
+    fn has_permission(&self, room: RoomId, permission: Permission) -> bool {
+        self.state().name(room).is_some()
+            && self.replica.chat.check_access(self.now_ms, self.reader, room, permission).is_ok()
+    }
+
+    /// Whether the reader can read a room's topic, members and messages.
+    fn can_read(&self, room: RoomId) -> bool {
+        self.has_permission(room, Permission::Read) && !self.state().can_only_post(self.reader)
+    }
+
+    fn directory_visibility(&self, room: RoomId) -> DirectoryVisibility {
+        directory_visibility_at(self.state(), self.now_ms, self.reader, room)
+    }
+
+    /// A room's name. Returns `None` if there is no such room, or the reader may not know of it.
+    pub fn room_name(&self, room: RoomId) -> Option<String> {
+        let name = self.state().name(room)?;
+        let is_visible = self.has_permission(room, Permission::Find)
+            || self.directory_visibility(room) != DirectoryVisibility::Nothing;
+        is_visible.then(|| name.to_owned())
+    }
+
+    /// Like [`Self::room_name`], but returns `None` for every private room.
+    pub fn public_room_name(&self, room: RoomId) -> Option<String> {
+        self.room_name(room).filter(|_| !self.replica.is_private_room(room))
+    }
+
+    /// What a conversation is called for the reader: the room's name, or `@NAME` for a direct
+    /// conversation with the user `NAME`. A room that they may not know of is called by its ID.
+    pub fn conversation_name(&self, room: RoomId) -> String {
+        match self.correspondent(room) {
+            Some(other) => format!("@{}", self.state().display_name(other)),
+            None => self.room_name(room).unwrap_or_else(|| room.to_string()),
+        }
+    }
+
+    /// Describes a room. Returns `None` if there is no such room, or the reader may not know of it.
+    pub fn room(&self, room: RoomId) -> Option<VisibleRoom> {
+        let state = self.state();
+        let name_only = VisibleRoom {
+            name: self.room_name(room)?,
+            is_private: self.replica.is_private_room(room),
+            is_member: self.has_joined(room),
+            topic: String::new(),
+            member_count: 0,
+            milestones: RoomMilestones {
+                created_ms: 0,
+                founder: None,
+                topic_ms: 0,
+                is_archived: is_archived(state, room),
+            },
+        };
+        if !self.can_read(room) {
+            return Some(name_only);
+        }
+
+        Some(VisibleRoom {
+            topic: state.topic(room).to_owned(),
+            member_count: state.member_count(room),
+            milestones: self.replica.room_milestones(room),
+            ..name_only
+        })
+    }
+
+    /// The rooms that the reader can see, but that the request `ListRooms` leaves out: archived
+    /// rooms, and their group conversations. This scans all rooms without a rate limit, so call it
+    /// only after that request has succeeded.
+    pub fn archived_and_group_rooms(&self) -> Vec<RoomId> {
+        let state = self.state();
+        let mut rooms = Vec::new();
+        for (room, _name) in state.rooms() {
+            let is_included = if is_group_direct(state, room) {
+                room.is_conversation() && self.has_joined(room)
+            } else {
+                is_archived(state, room)
+                    && self.directory_visibility(room) != DirectoryVisibility::Nothing
+            };
+            if is_included {
+                rooms.push(room);
+            }
+        }
+        rooms
+    }
+
+    /// Whether the reader is a member of a room, and is not kept out of it.
+    pub fn has_joined(&self, room: RoomId) -> bool {
+        self.state().is_member(room, self.reader) && self.has_permission(room, Permission::Find)
+    }
+
+    /// The rooms for which [`Self::has_joined`] holds.
+    pub fn memberships(&self) -> Vec<RoomId> {
+        self.state().memberships(self.reader).filter(|room| self.has_joined(*room)).collect()
+    }
+
+    /// Whether a user is a member of a room. Returns `None` if the reader can't read its members.
+    pub fn is_member(&self, room: RoomId, user: AccountId) -> Option<bool> {
+        self.can_read(room).then(|| self.state().is_member(room, user))
+    }
+
+    /// The other user in a direct conversation of the reader. Returns `None` for any other room.
+    pub fn correspondent(&self, room: RoomId) -> Option<AccountId> {
+        self.replica.correspondent(self.reader, room)
+    }
+
+    /// The users with whom the reader has a direct conversation, and their names.
+    pub fn correspondents(&self) -> Vec<(AccountId, String)> {
+        self.replica.correspondents(self.reader)
+    }
+
+    /// A user's nickname. Returns `None` if the user is hidden from the reader.
+    pub fn nick(&self, user: AccountId) -> Option<String> {
+        let is_hidden = self.state().hides_user(self.reader, user);
+        (!is_hidden).then(|| self.replica.user(user).nick)
+    }
+
+    /// The name of the webhook that posts as `account`. Returns `None` if there is no such webhook,
+    /// or the reader can't read its room.
+    pub fn webhook_name(&self, account: AccountId) -> Option<String> {
+        let (room, name) = self.state().get(registers::webhook(account))?;
+        self.can_read(room).then(|| name.to_owned())
+    }
+
+    /// A user's roles in the chat. Only administrators can list those, so this returns `None` unless
+    /// the reader is one, or is an app whose responsible user is one.
+    pub fn roles(&self, user: AccountId) -> Option<ChatRoles> {
+        let state = self.state();
+        let person = state.person_behind(self.reader).unwrap_or(self.reader);
+        let is_allowed = state.can_administer(person) && !state.can_only_post(self.reader);
+        is_allowed.then(|| ChatRoles {
+            can_administer: state.can_administer(user),
+            is_owner: owner(state) == Some(user),
+        })
+    }
+}
