@@ -14,7 +14,7 @@
 //!
 //! - `arguments`, `error`, `ids`: how a call and its result are written
 //! - `chat`, `scheduled`, `streams`, `views`, `users`, `conversations`, `history`, `marks`,
-//!   `uploads`: the methods
+//!   `invite`, `uploads`: the methods
 //! - `content`, `objects`: messages from an app, and messages for an app
 //! - `socket`, `events`, `directory`: Socket Mode, in which an app receives events over a WebSocket
 //! - `interactions`, `actions`, `responses`, `request_url`: a user's commands, clicks and forms,
@@ -34,6 +34,7 @@ mod events;
 mod history;
 mod ids;
 mod interactions;
+mod invite;
 mod links;
 mod marks;
 mod objects;
@@ -357,7 +358,7 @@ async fn dispatch(
         "conversations.join" => conversations::join(call, arguments).await,
         "conversations.leave" => conversations::leave(call, arguments).await,
         "conversations.create" => conversations::create(call, arguments).await,
-        "conversations.invite" => conversations::invite(call, arguments).await,
+        "conversations.invite" => invite::invite(call, arguments).await,
         "conversations.setTopic" => conversations::set_topic(call, arguments).await,
         "files.info" => uploads::info(client, call, arguments).await,
         "conversations.history" => history::history(client, call, arguments).await,

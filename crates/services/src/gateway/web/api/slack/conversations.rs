@@ -1,5 +1,5 @@
 //! Slack's `conversations.*` methods that list, describe and change rooms and direct conversations.
-//! The methods that read their messages are in `history`.
+//! The methods that read their messages are in `history`, and `conversations.invite` is in `invite`.
 //!
 //! Slack calls every kind of conversation a *channel*. Its ID begins with `C` for a room, and with
 //! `D` for a direct conversation. Slack calls a direct conversation an `im`, and a group
@@ -9,24 +9,25 @@
 //! replicated or overdue. They ignore which of the two it was, because Slack's responses have no
 //! field for that.
 
-use chatty_core::chat::features::apps::{AppRoomChange, ChangeAppRoom, CreateAppRoom};
+use chatty_core::chat::features::apps::CreateAppRoom;
 use chatty_core::chat::features::{Close, LegacyRequest as _, ListRooms, Open, Topic, Who};
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::replica::VisibleRoom;
 use chatty_core::session::{CloseMode, Item, Mode, Target};
 use serde::Serialize;
 use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
 
-use super::super::call::Call;
+use super::super::call::{Call, Conversation};
 use super::super::lookup::inspect_as;
 use super::content::Content;
 use super::ids::{self, encode, find_channel, team_id, user_id};
-use super::{ApiError, Arguments, Outcome, SlackError, users};
+use super::{ApiError, Arguments, Outcome, RETRY_LIMIT, SlackError, pause_after, users};
 
 /// The most entries in one page of a list.
 const PAGE_MAX: u32 = 1000;
-/// The most users that one call adds to a room, as in Slack.
-const INVITED_MAX: usize = 100;
+/// The values that the argument `types` can have.
+const TYPES: [&str; 4] = ["public_channel", "private_channel", "mpim", "im"];
 
 /// A conversation in Slack's JSON. A field for which chatty has nothing keeps its default.
 #[derive(Default, Serialize)]
@@ -172,52 +173,93 @@ fn entry_id(entry: &Value) -> String {
 pub(super) enum Listing {
     /// All rooms that the app can see, for `conversations.list`.
     Visible,
-    /// Only the rooms that the app has joined, for `users.conversations`.
+    /// Only the rooms of the app, or of the user in the argument `user`, for `users.conversations`.
     Joined,
 }
 
 /// Lists a page of the channels that have one of the types in the argument `types`.
 pub(super) async fn list(call: &mut Call, arguments: &Arguments, listing: Listing) -> Outcome {
+    check_cursor(arguments)?;
     let mut types = arguments.items("types");
     if types.is_empty() {
         types.push("public_channel".into());
     }
+    if !types.iter().all(|wanted| TYPES.contains(&wanted.as_str())) {
+        return Err(SlackError::new("invalid_types", format!("choose from {}", TYPES.join(", "))));
+    }
 
-    let mut channels = visible_channels(call).await?;
+    let member = match (listing, arguments.text("user")) {
+        (Listing::Visible, _) => None,
+        (Listing::Joined, None) => Some(call.account()),
+        (Listing::Joined, Some(id)) => Some(users::find(call, ids::account(&id)?).await?.account),
+    };
+
+    let mut channels = visible_channels(call, member).await?;
     channels.retain(|channel| {
         let has_wanted_type = types.iter().any(|wanted| wanted == channel.kind());
-        let is_member = channel.room.as_ref().is_none_or(|room| room.is_member);
-        let is_in_listing = is_member || listing == Listing::Visible;
         let is_excluded = channel.is_archived && arguments.flag("exclude_archived");
-        has_wanted_type && is_in_listing && !is_excluded
+        has_wanted_type && !is_excluded
     });
     Ok(page("channels", channels.iter().map(|channel| json!(channel)).collect(), arguments))
 }
 
-/// The rooms that the app can see, and its direct conversations.
-async fn visible_channels(call: &mut Call) -> Result<Vec<Channel>, SlackError> {
+/// Fails if the call has a `cursor` that is not the ID of a channel or a user.
+fn check_cursor(arguments: &Arguments) -> Result<(), SlackError> {
+    let Some(cursor) = arguments.text("cursor") else { return Ok(()) };
+    if ['C', 'D', 'U'].into_iter().any(|kind| ids::decode(kind, &cursor).is_some()) {
+        return Ok(());
+    }
+    Err(SlackError::new("invalid_cursor", "use the `next_cursor` of the previous page"))
+}
+
+/// The rooms that the app can see, and its direct conversations. With a `member`, it returns only
+/// those whose members the app can read, and that have this member.
+async fn visible_channels(
+    call: &mut Call,
+    member: Option<AccountId>,
+) -> Result<Vec<Channel>, SlackError> {
     let mut rooms = Vec::new();
     for item in call.request(|request| ListRooms { request }.into()).await? {
         if let Item::Rooms(list) = item {
             rooms.extend(list.rooms.iter().map(|room| room.id));
         }
     }
-    let mut channels = Channel::of_rooms(call, rooms).await?;
 
     let app = call.account();
-    let users = inspect_as(&call.gateway, app, |view| view.correspondents()).await?;
+    let (rooms, users) = inspect_as(&call.gateway, app, move |view| {
+        rooms.extend(view.archived_and_group_rooms());
+        if let Some(member) = member {
+            rooms.retain(|room| view.is_member(*room, member) == Some(true));
+        }
+        (rooms, view.correspondents())
+    })
+    .await?;
+
+    let mut channels = Channel::of_rooms(call, rooms).await?;
     for (user, _nick) in users {
+        let has_member = member.is_none_or(|member| member == app || member == user);
         // The app's conversation with itself is where its unfinished uploads wait.
-        if user != app {
+        if has_member && user != app {
             channels.push(Channel::direct(call, user));
         }
     }
     Ok(channels)
 }
 
+/// Like [`find_channel`], but also fails for the direct conversation with a user who doesn't exist.
+async fn find_existing(call: &mut Call, channel: &str) -> Result<Conversation, SlackError> {
+    let conversation = find_channel(call, channel).await?;
+    if let Target::Account(user) = conversation.target {
+        call.find_conversation(&format!("@{user}")).await.map_err(|error| {
+            SlackError::from(error).renamed("user_not_found", "channel_not_found")
+        })?;
+    }
+    Ok(conversation)
+}
+
 /// `conversations.info`: describes a channel. Several other methods respond with the same.
 pub(super) async fn info(call: &mut Call, channel: &str) -> Outcome {
-    let conversation = find_channel(call, channel).await?;
+    let conversation = find_existing(call, channel).await?;
     if let Target::Account(user) = conversation.target {
         return Ok(json!({ "channel": Channel::direct(call, user) }));
     }
@@ -226,7 +268,7 @@ pub(super) async fn info(call: &mut Call, channel: &str) -> Outcome {
 
 /// The response that describes a room. It sends no request, so it can't meet a rate limit, which
 /// would make a method that has already changed the room run again.
-async fn describe_room(call: &Call, room: RoomId) -> Outcome {
+pub(super) async fn describe_room(call: &Call, room: RoomId) -> Outcome {
     let channel = Channel::of_rooms(call, vec![room]).await?.pop();
     let unknown = || SlackError::new("channel_not_found", "there is no such room");
     Ok(json!({ "channel": channel.ok_or_else(unknown)? }))
@@ -234,8 +276,10 @@ async fn describe_room(call: &Call, room: RoomId) -> Outcome {
 
 /// `conversations.members`: lists a page of the IDs of a channel's members.
 pub(super) async fn members(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let conversation = find_channel(call, &arguments.required("channel")?).await?;
+    check_cursor(arguments)?;
+    let conversation = find_existing(call, &arguments.required("channel")?).await?;
     let members = match conversation.target {
+        Target::Account(user) if user == call.account() => vec![user],
         Target::Account(user) => vec![call.account(), user],
         target => room_members(call, target.room_name().unwrap_or_default().to_owned()).await?,
     };
@@ -263,11 +307,27 @@ pub(super) async fn open(call: &mut Call, arguments: &Arguments) -> Outcome {
     match &arguments.items("users")[..] {
         [] => info(call, &arguments.required("channel")?).await,
         [user] => {
-            let user = users::find(call, ids::account(user)?).await?.account;
+            let profile = users::find(call, ids::account(user)?).await?;
+            if profile.is_deleted {
+                return Err(SlackError::new("user_disabled", "that user's account was deleted"));
+            }
+
+            let user = profile.account;
+            if arguments.flag("prevent_creation") && !has_direct_conversation(call, user).await? {
+                let reason = "the app has no conversation with that user yet";
+                return Err(SlackError::new("channel_not_found", reason));
+            }
             Ok(json!({ "channel": Channel::direct(call, user) }))
         }
         _ => Err(SlackError::new("too_many_users", "an app can open a conversation with one user")),
     }
+}
+
+/// Whether the app and a user have exchanged a direct message.
+async fn has_direct_conversation(call: &Call, user: AccountId) -> Result<bool, ApiError> {
+    let app = call.account();
+    let room = RoomId::direct(app, user);
+    inspect_as(&call.gateway, app, move |view| view.correspondent(room).is_some()).await
 }
 
 /// The string by which requests to the core refer to the room in the argument `channel`. Fails for
@@ -328,50 +388,15 @@ pub(super) async fn create(call: &mut Call, arguments: &Arguments) -> Outcome {
         .await
         .map_err(|error| SlackError::from(error).renamed("invalid_arguments", "invalid_name"))?;
 
-    let room = call.find_room(&name).await?;
-    describe_room(call, room.id).await
-}
-
-/// `conversations.invite`: adds users to a room that the app has created.
-pub(super) async fn invite(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let channel = arguments.required("channel")?;
-    let room = find_channel(call, &channel).await?.id;
-    let users = invited_users(arguments)?;
-
-    // As in Slack, nobody is added unless everyone can be, so check all users first. A user who is
-    // already in the room is skipped. That is only an error if nobody is left to add.
-    let mut newcomers = Vec::new();
-    let mut already_in_error = None;
-    for user in users {
-        let check = ChangeAppRoom::new(room, AppRoomChange::CheckUser(user));
-        match call.change(check).await.map_err(SlackError::from) {
-            Ok(_) => newcomers.push(user),
-            Err(error) if error.0.code == "already_in_channel" => already_in_error = Some(error),
-            Err(error) => return Err(error),
+    // If the whole method ran again after a rate limit, it would find the name taken.
+    let until = Instant::now() + RETRY_LIMIT;
+    loop {
+        match call.find_room(&name).await {
+            Ok(room) => return describe_room(call, room.id).await,
+            Err(error) => match pause_after(&error, until) {
+                Some(pause) => sleep(pause).await,
+                None => return Err(error.into()),
+            },
         }
     }
-    if newcomers.is_empty()
-        && let Some(error) = already_in_error
-    {
-        return Err(error);
-    }
-
-    for user in newcomers {
-        call.change(ChangeAppRoom::new(room, AppRoomChange::Add(user))).await?;
-    }
-    info(call, &channel).await
-}
-
-/// The accounts in the argument `users`. Fails if there are none, or too many.
-fn invited_users(arguments: &Arguments) -> Result<Vec<AccountId>, SlackError> {
-    let mut users = Vec::new();
-    for id in arguments.items("users") {
-        users.push(ids::account(&id)?);
-    }
-
-    if !(1..=INVITED_MAX).contains(&users.len()) {
-        let code = if users.is_empty() { "no_user" } else { "too_many_users" };
-        return Err(SlackError::new(code, format!("name 1 to {INVITED_MAX} users")));
-    }
-    Ok(users)
 }
