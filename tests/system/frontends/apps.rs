@@ -1,6 +1,7 @@
 //! Apps, with Slack's own libraries. The programs are in `tests/apps`.
 
 mod events;
+mod directory;
 mod forms;
 mod honest_ok;
 mod web_api;

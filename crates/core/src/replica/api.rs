@@ -44,19 +44,6 @@ impl Replica {
         }
     }
 
-    /// Whether the gate would let `account` post in a room or a direct conversation at `now_ms`. Ask
-    /// this only about a conversation that this account has itself chosen.
-    pub fn can_post(&self, now_ms: u64, account: AccountId, room: RoomId) -> bool {
-        let state = &self.chat.state;
-        match state.direct_with(room, account) {
-            Some(other) => self.chat.permit_direct(account, other).is_ok(),
-            None => {
-                state.name(room).is_some()
-                    && self.chat.check_access(now_ms, account, room, Permission::Say).is_ok()
-            }
-        }
-    }
-
     /// Logs in to the account called `name` with a TLS client certificate. Returns `None` unless
     /// the certificate is one of that account's devices.
     ///

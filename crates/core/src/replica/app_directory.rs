@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use super::Replica;
+use super::{Replica, RoomMilestones};
 use crate::chat::Chat;
 use crate::chat::access::{
     DirectoryVisibility, Permission, directory_visibility, is_public, is_removed,
@@ -21,6 +21,7 @@ use crate::types::vector::Vector;
 
 /// What one app can see of the chat's users and rooms at one moment.
 pub struct AppDirectory<'a> {
+    replica: &'a Replica,
     chat: &'a Chat,
     viewer: Viewer<'a>,
     app: AccountId,
@@ -55,11 +56,15 @@ pub struct ListedRoom {
     pub id: RoomId,
     /// The room's current name.
     pub name: String,
+    /// Whether users can join only by invitation.
+    pub is_private: bool,
+    /// Who created the room and when.
+    pub milestones: RoomMilestones,
 }
 
 impl Replica {
     /// What `app` can see at the cluster time `now_ms`. Returns `None` if it may get no events.
-    pub fn app_directory(&self, app: AccountId, now_ms: u64) -> Option<AppDirectory<'_>> {
+    pub(super) fn app_directory(&self, app: AccountId, now_ms: u64) -> Option<AppDirectory<'_>> {
         let chat = &self.chat;
         let state = &chat.state;
         if state.app(app).is_none() || state.can_only_post(app) || is_removed(state, now_ms, app) {
@@ -67,7 +72,7 @@ impl Replica {
         }
 
         let viewer = Viewer::new(chat, &self.node, now_ms, app);
-        Some(AppDirectory { chat, viewer, app, now_ms })
+        Some(AppDirectory { replica: self, chat, viewer, app, now_ms })
     }
 }
 
@@ -124,7 +129,12 @@ impl AppDirectory<'_> {
         let rooms = self.chat.state.rooms();
         rooms
             .filter(|(id, name)| !is_known(*id, name) && self.shows_room(*id))
-            .map(|(id, name)| ListedRoom { id, name: name.to_owned() })
+            .map(|(id, name)| ListedRoom {
+                id,
+                name: name.to_owned(),
+                is_private: self.replica.is_private_room(id),
+                milestones: self.replica.room_milestones(id),
+            })
             .collect()
     }
 

@@ -4,7 +4,7 @@
 //! their formats need details that no request returns, such as when a room was created. The lookups
 //! here apply the same access rules, so a hidden room looks like one that doesn't exist.
 
-use super::{Replica, RoomMilestones};
+use super::{AppDirectory, Replica, RoomMilestones};
 use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility_at};
 use crate::chat::registers;
 use crate::chat::state::ReplicatedState;
@@ -146,6 +146,20 @@ impl ReaderView<'_> {
             }
         }
         rooms
+    }
+
+    /// Whether the reader can post in a room or a direct conversation.
+    pub fn can_post(&self, room: RoomId) -> bool {
+        match self.correspondent(room) {
+            Some(other) => self.replica.chat.permit_direct(self.reader, other).is_ok(),
+            None => self.has_permission(room, Permission::Say),
+        }
+    }
+
+    /// The users and rooms that the reader's events may describe. Returns `None` unless the reader
+    /// is an app that gets events.
+    pub fn app_directory(&self) -> Option<AppDirectory<'_>> {
+        self.replica.app_directory(self.reader, self.now_ms)
     }
 
     /// Whether the reader is a member of a room, and is not kept out of it.

@@ -53,23 +53,12 @@ pub fn stable_response(request: &str, status: u16, body: &str) -> String {
     {
         messages.retain(|message| message["app_id"].is_null());
     }
-    remove_current_time(&mut json);
-    format!("{status} {json}")
-}
 
-/// Removes the fields of Slack's user list and user objects that hold the current time.
-fn remove_current_time(json: &mut Value) {
-    match json {
-        Value::Array(items) => items.iter_mut().for_each(remove_current_time),
-        Value::Object(fields) => {
-            fields.remove("cache_ts");
-            if fields.contains_key("deleted") {
-                fields.remove("updated");
-            }
-            fields.values_mut().for_each(remove_current_time);
-        }
-        _ => {}
+    // The list of users has the current time.
+    if let Some(fields) = json.as_object_mut() {
+        fields.remove("cache_ts");
     }
+    format!("{status} {json}")
 }
 
 /// Whether an IRC reply differs even if nothing has changed. That is so for the server's time, and

@@ -312,8 +312,8 @@ async fn dispatch(
     arguments: &Arguments,
 ) -> Outcome {
     match method {
-        "auth.test" => Ok(users::identity(client, call)),
-        "team.info" => users::team(client, call).await,
+        "auth.test" => users::identity(client, call).await,
+        "team.info" => users::team(client, call, arguments).await,
         "apps.connections.open" => {
             let url = Link::make(client, Purpose::Socket).await?;
             // This turns `http://` into `ws://`, and `https://` into `wss://`.

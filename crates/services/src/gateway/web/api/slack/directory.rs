@@ -19,13 +19,13 @@ use chatty_core::chat::features::profiles::UserProfile;
 use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::event::{Body, Join};
 use chatty_core::id::{AccountId, RoomId};
-use chatty_core::replica::{AppDirectory, ListedRoom, Replica, UserChange};
+use chatty_core::replica::{AppDirectory, ListedRoom, UserChange};
 use chatty_core::session::Line;
 use chatty_core::types::vector::Vector;
 use serde_json::{Value, json};
 
-use super::super::call::inspect;
 use super::super::cursor::Cursor;
+use super::super::lookup::inspect_as;
 use super::ids::{self, encode, user_id};
 use super::{Client, SlackError, users};
 
@@ -105,7 +105,6 @@ impl Directory {
         app: AccountId,
         team: &str,
         seen: Vector,
-        now_ms: u64,
     ) -> Result<Self, SlackError> {
         let mut directory = Self {
             client: client.clone(),
@@ -121,17 +120,17 @@ impl Directory {
         };
 
         let seen = Arc::new(seen);
-        directory.load_users(&seen, now_ms).await?;
-        directory.load_rooms(seen, now_ms).await?;
+        directory.load_users(&seen).await?;
+        directory.load_rooms(seen).await?;
         Ok(directory)
     }
 
-    async fn load_users(&mut self, seen: &Arc<Vector>, now_ms: u64) -> Result<(), SlackError> {
-        let accounts = self.read(now_ms, |visible, _| visible.users(|_| false)).await?;
+    async fn load_users(&mut self, seen: &Arc<Vector>) -> Result<(), SlackError> {
+        let accounts = self.read(|visible| visible.users(|_| false)).await?;
         for batch in accounts.chunks(BATCH_SIZE) {
             let batch = batch.to_vec();
             let seen = Arc::clone(seen);
-            let found = self.read(now_ms, move |visible, _| {
+            let found = self.read(move |visible| {
                 let users = batch.into_iter().filter_map(|user| {
                     let profile = visible.profile(user)?;
                     Some((user, fingerprint(&profile), visible.user_change(user, &seen)))
@@ -153,8 +152,8 @@ impl Directory {
         Ok(())
     }
 
-    async fn load_rooms(&mut self, seen: Arc<Vector>, now_ms: u64) -> Result<(), SlackError> {
-        let rooms = self.read(now_ms, move |visible, _| {
+    async fn load_rooms(&mut self, seen: Arc<Vector>) -> Result<(), SlackError> {
+        let rooms = self.read(move |visible| {
             let mut known = HashMap::new();
             for room in visible.rooms(|_, _| false) {
                 let (knows_room, knows_name) = visible.has_seen_room(&room, &seen);
@@ -172,13 +171,11 @@ impl Directory {
     /// Runs `read` on what the app can see. Fails if the app may no longer get events.
     async fn read<T: Send + 'static>(
         &self,
-        now_ms: u64,
-        read: impl FnOnce(&mut AppDirectory<'_>, &Replica) -> T + Send + 'static,
+        read: impl FnOnce(&mut AppDirectory<'_>) -> T + Send + 'static,
     ) -> Result<T, SlackError> {
-        let app = self.app;
-        let found = inspect(&self.client.gateway, move |replica| {
-            let mut visible = replica.app_directory(app, now_ms)?;
-            Some(read(&mut visible, replica))
+        let found = inspect_as(&self.client.gateway, self.app, move |view| {
+            let mut visible = view.app_directory()?;
+            Some(read(&mut visible))
         });
         found.await?.ok_or_else(|| SlackError::new("closed", "the app gets no events"))
     }
@@ -186,12 +183,11 @@ impl Directory {
     async fn profiles(
         &self,
         accounts: &[AccountId],
-        now_ms: u64,
     ) -> Result<Vec<UserProfile>, SlackError> {
         let mut profiles = Vec::new();
         for batch in accounts.chunks(BATCH_SIZE) {
             let batch = batch.to_vec();
-            let found = self.read(now_ms, move |visible, _| {
+            let found = self.read(move |visible| {
                 batch.into_iter().filter_map(|user| visible.profile(user)).collect::<Vec<_>>()
             });
             profiles.extend(found.await?);
@@ -201,7 +197,7 @@ impl Directory {
 
     fn user_event(&self, kind: &str, user: UserProfile, now_ms: u64) -> Announcement {
         let subject = user.account.bits();
-        let user = users::object(&self.team, now_ms, user);
+        let user = users::object(&self.team, user);
         let slack_event = json!({ "type": kind, "user": user, "cache_ts": now_ms / 1000 });
         Announcement::new(subject, now_ms, slack_event)
     }
@@ -210,13 +206,12 @@ impl Directory {
     /// the profiles that changed while it was away.
     pub(super) async fn news(&mut self, now_ms: u64) -> Result<Vec<Announcement>, SlackError> {
         let known = Arc::clone(&self.users);
-        let mut accounts = self
-            .read(now_ms, move |visible, _| visible.users(|user| known.contains_key(&user)))
+        let mut accounts = self.read(move |visible| visible.users(|user| known.contains_key(&user)))
             .await?;
         accounts.extend(take(&mut self.edited));
 
         let mut news = Vec::new();
-        for user in self.profiles(&accounts, now_ms).await? {
+        for user in self.profiles(&accounts).await? {
             let earlier = Arc::make_mut(&mut self.users).insert(user.account, fingerprint(&user));
             let is_known = earlier.is_some() || self.strangers.remove(&user.account);
             let kind = if is_known { "user_change" } else { "team_join" };
@@ -230,21 +225,15 @@ impl Directory {
 
     async fn room_news(&mut self, now_ms: u64) -> Result<Vec<Announcement>, SlackError> {
         let known = Arc::clone(&self.rooms);
-        let changed = self.read(now_ms, move |visible, replica| {
-            let rooms = visible.rooms(|id, name| {
+        let changed = self.read(move |visible| {
+            visible.rooms(|id, name| {
                 known.get(&id).is_some_and(|known_name| known_name.as_deref() == Some(name))
-            });
-            let described = rooms.into_iter().map(|room| {
-                let milestones = replica.room_milestones(room.id);
-                let is_private = replica.is_private_room(room.id);
-                (room, milestones, is_private)
-            });
-            described.collect::<Vec<_>>()
+            })
         });
         let changed = changed.await?;
 
         let mut news = Vec::new();
-        for (ListedRoom { id, name, .. }, milestones, is_private) in changed {
+        for ListedRoom { id, name, milestones, is_private, .. } in changed {
             let is_known = Arc::make_mut(&mut self.rooms).insert(id, Some(name.clone())).is_some();
             // As in Slack, an app learns of a private room only by being added to it.
             if is_private && !is_known {
@@ -281,7 +270,7 @@ impl Directory {
         };
 
         let mut changes = Vec::new();
-        for user in self.profiles(&batch, now_ms).await? {
+        for user in self.profiles(&batch).await? {
             let hash = fingerprint(&user);
             if self.users.get(&user.account) != Some(&hash) {
                 Arc::make_mut(&mut self.users).insert(user.account, hash);
@@ -327,7 +316,7 @@ impl Directory {
         needs_join |= starts_conversation && self.unconfirmed.remove(&user);
 
         if needs_join {
-            for profile in self.profiles(&[user], now_ms).await? {
+            for profile in self.profiles(&[user]).await? {
                 news.push(self.user_event("team_join", profile, now_ms));
             }
         }

@@ -336,9 +336,7 @@ impl<'a> Builder<'a> {
             return Ok(true);
         }
 
-        let now_ms = self.call.now_ms();
-        let can_post = move |replica: &Replica| replica.can_post(now_ms, user, room);
-        Ok(inspect(&self.call.gateway, can_post).await?)
+        Ok(inspect_as(&self.call.gateway, user, move |view| view.can_post(room)).await?)
     }
 
     /// Starts the payload for a submitted form. It has a `response_url` for each room that was

@@ -22,32 +22,46 @@ use super::super::parameters::UserPosition;
 use super::ids::{self, encode, team_id, user_id};
 use super::{Arguments, Client, Outcome, SlackError};
 
+/// What Slack calls a team's domain. It is the same for every chat.
+const DOMAIN: &str = "chatty";
+
+/// The chat's name, or the product's if it has none.
+async fn team_name(call: &Call) -> Result<String, SlackError> {
+    let name = inspect(&call.gateway, |server| server.chat_name()).await?;
+    Ok(name.unwrap_or_else(|| "chatty".into()))
+}
+
 /// Handles `auth.test`: tells an app who it is.
-pub(super) fn identity(client: &Client, call: &Call) -> Value {
+pub(super) async fn identity(client: &Client, call: &Call) -> Outcome {
     let app = call.account();
-    json!({
+    let team = team_name(call).await?;
+    Ok(json!({
         "url": format!("{}/", client.origin),
-        "team": "chatty",
+        "team": team,
         "team_id": team_id(call),
         "user": call.welcome.nick,
         "user_id": user_id(app),
         "bot_id": encode('B', app.bits()),
         "app_id": encode('A', app.bits()),
         "is_enterprise_install": false,
-    })
+    }))
 }
 
 /// Handles `team.info`: describes the chat.
-pub(super) async fn team(client: &Client, call: &Call) -> Outcome {
-    let name = inspect(&call.gateway, |replica| replica.chat_name())
-        .await?
-        .unwrap_or_else(|| "chatty".into());
+pub(super) async fn team(client: &Client, call: &Call, arguments: &Arguments) -> Outcome {
+    let is_other_team = arguments.text("team").is_some_and(|id| id != team_id(call))
+        || arguments.text("domain").is_some_and(|domain| domain != DOMAIN);
+    if is_other_team {
+        return Err(SlackError::new("team_not_found", "an app can only ask about its own chat"));
+    }
+
+    let name = team_name(call).await?;
     let url = format!("{}/", client.origin);
     Ok(json!({
         "team": {
             "id": team_id(call),
             "name": name,
-            "domain": "chatty",
+            "domain": DOMAIN,
             "email_domain": "",
             "url": url,
             "icon": {},
@@ -71,18 +85,26 @@ struct User {
     /// The time zone's current offset from UTC, in seconds.
     tz_offset: i32,
     profile: Profile,
-    is_admin: bool,
-    is_owner: bool,
-    is_primary_owner: bool,
+    /// `None` if the app may not know them.
+    #[serde(flatten)]
+    roles: Option<Roles>,
     /// Whether the user is an external member, who sees only the rooms that they were added to.
     is_restricted: bool,
     is_ultra_restricted: bool,
     is_bot: bool,
     is_app_user: bool,
     is_email_confirmed: bool,
-    /// When the profile was last changed, in Unix seconds.
+    /// Always 0, because chatty doesn't record when a profile was changed.
     updated: u64,
     locale: &'static str,
+}
+
+/// The fields of a [`User`] that give their roles in the chat.
+#[derive(Serialize)]
+struct Roles {
+    is_admin: bool,
+    is_owner: bool,
+    is_primary_owner: bool,
 }
 
 /// Slack's object for the profile within a [`User`].
@@ -118,11 +140,11 @@ struct Profile {
 impl User {
     /// Converts one of chatty's profiles.
     fn new(call: &Call, user: UserProfile) -> Self {
-        Self::in_team(&team_id(call), call.now_ms(), user)
+        Self::in_team(&team_id(call), user)
     }
 
     /// Like [`Self::new`], without a call. `team` is Slack's ID for the cluster.
-    fn in_team(team: &str, now_ms: u64, user: UserProfile) -> Self {
+    fn in_team(team: &str, user: UserProfile) -> Self {
         let account = user.account;
         let real_name = if user.name.is_empty() { user.nick.clone() } else { user.name };
         let (first_name, last_name) = real_name.split_once(' ').unwrap_or((&real_name, ""));
@@ -164,9 +186,6 @@ impl User {
             profile,
             is_restricted: user.is_external,
             is_bot: account.is_bot(),
-            // chatty doesn't record when a profile was changed. Reporting the current time keeps
-            // apps from caching the profile for ever.
-            updated: now_ms / 1000,
             locale: "en-US",
             ..Self::default()
         }
@@ -174,8 +193,27 @@ impl User {
 }
 
 /// Slack's object for a user, as an event has it.
-pub(super) fn object(team: &str, now_ms: u64, user: UserProfile) -> Value {
-    json!(User::in_team(team, now_ms, user))
+pub(super) fn object(team: &str, user: UserProfile) -> Value {
+    json!(User::in_team(team, user))
+}
+
+/// Converts profiles, and adds the users' roles.
+async fn with_roles(call: &Call, profiles: Vec<UserProfile>) -> Result<Vec<User>, SlackError> {
+    let accounts: Vec<AccountId> = profiles.iter().map(|profile| profile.account).collect();
+    let all_roles = inspect_as(&call.gateway, call.account(), move |view| {
+        accounts.into_iter().map(|account| view.roles(account)).collect::<Vec<_>>()
+    })
+    .await?;
+
+    let users = profiles.into_iter().zip(all_roles).map(|(profile, roles)| {
+        let roles = roles.map(|roles| Roles {
+            is_admin: roles.can_administer,
+            is_owner: roles.is_owner,
+            is_primary_owner: roles.is_owner,
+        });
+        User { roles, ..User::new(call, profile) }
+    });
+    Ok(users.collect())
 }
 
 /// Looks up an account's profile. For a webhook, this makes up a profile with only its name.
@@ -214,7 +252,8 @@ async fn user_or_app(
 pub(super) async fn info(call: &mut Call, arguments: &Arguments) -> Outcome {
     let account = ids::account(&arguments.required("user")?)?;
     let user = find(call, account).await?;
-    Ok(json!({ "user": User::new(call, user) }))
+    let user = with_roles(call, vec![user]).await?.pop();
+    Ok(json!({ "user": user }))
 }
 
 /// Handles `users.profile.get`.
@@ -266,7 +305,7 @@ pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
     let search = SearchPeople::new(words, after, arguments.limit(PROFILES_MAX as u32));
 
     let page = call.query(search).await?;
-    let members: Vec<_> = page.profiles.into_iter().map(|user| User::new(call, user)).collect();
+    let members = with_roles(call, page.profiles).await?;
     let next = page.next.map(|next| UserPosition(next).to_string()).unwrap_or_default();
     Ok(json!({
         "members": members,
