@@ -76,8 +76,8 @@ pub use apps::RoomMilestones;
 pub use checkpoint::Checkpoint;
 pub use import_log::ImportBlocked;
 pub use import_registers::{ImportedState, StateOutcome};
-pub use webhooks::WebhookNames;
 pub use reader::{ChatRoles, ReaderView, VisibleRoom};
+pub use webhooks::WebhookNames;
 
 /// The state machine of one server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

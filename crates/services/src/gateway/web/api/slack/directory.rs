@@ -180,10 +180,7 @@ impl Directory {
         found.await?.ok_or_else(|| SlackError::new("closed", "the app gets no events"))
     }
 
-    async fn profiles(
-        &self,
-        accounts: &[AccountId],
-    ) -> Result<Vec<UserProfile>, SlackError> {
+    async fn profiles(&self, accounts: &[AccountId]) -> Result<Vec<UserProfile>, SlackError> {
         let mut profiles = Vec::new();
         for batch in accounts.chunks(BATCH_SIZE) {
             let batch = batch.to_vec();
@@ -206,8 +203,8 @@ impl Directory {
     /// the profiles that changed while it was away.
     pub(super) async fn news(&mut self, now_ms: u64) -> Result<Vec<Announcement>, SlackError> {
         let known = Arc::clone(&self.users);
-        let mut accounts = self.read(move |visible| visible.users(|user| known.contains_key(&user)))
-            .await?;
+        let mut accounts =
+            self.read(move |visible| visible.users(|user| known.contains_key(&user))).await?;
         accounts.extend(take(&mut self.edited));
 
         let mut news = Vec::new();

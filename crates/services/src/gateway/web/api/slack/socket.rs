@@ -32,9 +32,9 @@ use tokio_tungstenite::tungstenite::Message;
 
 use super::super::call::attach;
 use super::super::cursor::{Cursor, LastEventId};
-use super::directory::{Announcement, Directory};
-use super::acknowledgement::{self, Acknowledgement};
 use super::super::lookup::inspect;
+use super::acknowledgement::{self, Acknowledgement};
+use super::directory::{Announcement, Directory};
 use super::ids::{self, encode};
 use super::{Client, SlackError, events, interactions};
 use crate::gateway::web::files::{StreamedResponse, streamed};
@@ -216,8 +216,7 @@ impl<'a> ActiveSocket<'a> {
         let (session, welcome) =
             attach(&client.gateway, &client.head()?, client.from, Some(vector.clone())).await?;
         let now = Instant::now();
-        let directory =
-            Directory::load(client, app, team, vector.clone(), welcome.clock_ms).await?;
+        let directory = Directory::load(client, app, team, vector.clone()).await?;
         let cursor = Cursor::new(vector, &durable, running_logs);
 
         state.id = socket_id;
