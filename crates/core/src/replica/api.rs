@@ -8,7 +8,7 @@ use chatty_protocol::features::account::login::LoggedIn;
 use chatty_protocol::features::members::lookup::User;
 
 use super::Replica;
-use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility_at};
+use crate::chat::access::{DirectoryVisibility, directory_visibility_at};
 use crate::chat::features::account::certificate;
 use crate::chat::sessions::gateway::users;
 use crate::types::id::{AccountId, Log, RoomId};
