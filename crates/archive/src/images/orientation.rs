@@ -6,16 +6,10 @@
 //! as the tag says. Thumbnails are turned upright, and removing metadata keeps the tag.
 
 use bytes::Bytes;
-use chatty_protocol::types::file::sniff;
+use exif::{In, Tag};
 use img_parts::{DynImage, ImageEXIF as _};
 
 use super::chunks::check_chunks;
-use super::strip::jpeg_exif;
-
-/// The number of the orientation tag.
-const TAG: usize = 0x0112;
-/// The size of a directory's entry: its tag (2 bytes), type (2), count (4) and value (4).
-const ENTRY_BYTES: usize = 12;
 
 /// The tag's value, which says what makes the stored image upright:
 ///
@@ -37,15 +31,17 @@ impl Orientation {
     }
 
     fn read_tag(image: &Bytes) -> Option<Self> {
-        let value = match sniff(image)? {
-            "image/jpeg" => orientation_in(jpeg_exif(image)?)?,
-            "image/png" | "image/webp" => {
-                check_chunks(image).ok()?;
-                let container = DynImage::from_bytes(image.clone()).ok()??;
-                orientation_in(&container.exif()?)?
-            }
-            _ => return None,
-        };
+        check_chunks(image).ok()?;
+
+        // An unknown format is `Ok(None)`.
+        let container = DynImage::from_bytes(image.clone()).ok()??;
+        let raw_exif = container.exif()?;
+
+        // Cameras often write other tags incorrectly, so use whatever can be parsed.
+        let parsed = exif::Reader::new().continue_on_error(true).read_raw(raw_exif.into());
+        let parsed = parsed.or_else(|error| error.distill_partial_result(|_errors| {})).ok()?;
+
+        let value = parsed.get_field(Tag::Orientation, In::PRIMARY)?.value.get_uint(0)?;
         u8::try_from(value).ok().filter(|value| (1..=8).contains(value)).map(Self)
     }
 
@@ -90,36 +86,4 @@ impl Orientation {
         let y = if mirrors_y { height - 1 - y } else { y };
         (x, y)
     }
-}
-
-/// The value of the orientation tag in Exif data.
-///
-/// The tag is in the first *directory*, which is a list of entries. No other directory is read,
-/// because they can nest and overlap without limit.
-fn orientation_in(exif: &[u8]) -> Option<usize> {
-    let is_big_endian = match exif.first_chunk::<4>()? {
-        b"MM\0*" => true,
-        b"II*\0" => false,
-        _ => return None,
-    };
-    let number_at = |offset: usize, length: usize| {
-        let bytes = exif.get(offset..)?.get(..length)?.iter();
-        let append = |number: usize, byte: &u8| (number << 8) | usize::from(*byte);
-        Some(if is_big_endian { bytes.fold(0, append) } else { bytes.rfold(0, append) })
-    };
-
-    let directory = number_at(4, 4)?;
-    let entry_count = number_at(directory, 2)?;
-    let entry = (0..entry_count)
-        .map(|index| directory + 2 + index * ENTRY_BYTES)
-        .find(|entry| number_at(*entry, 2) == Some(TAG))?;
-
-    // The type should be SHORT (3), but some cameras write a BYTE (1) or a LONG (4).
-    let value_bytes = match number_at(entry + 2, 2)? {
-        1 => 1,
-        3 => 2,
-        4 => 4,
-        _ => return None,
-    };
-    number_at(entry + 8, value_bytes)
 }

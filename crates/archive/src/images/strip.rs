@@ -118,30 +118,19 @@ fn strip_jpeg(image: &[u8], mut new_exif: Option<Bytes>) -> Option<Vec<u8>> {
 
 /// The number of scans in a JPEG's main image. Each one costs a decoder a pass over all pixels.
 pub fn count_scans(image: &[u8]) -> usize {
-    segments(image).filter(|(marker, _)| *marker == SOS).count()
-}
-
-/// The data in a JPEG's first Exif segment.
-pub fn jpeg_exif(image: &[u8]) -> Option<&[u8]> {
-    segments(image)
-        .filter(|(marker, _)| *marker == APP1)
-        .find_map(|(_, contents)| contents.strip_prefix(b"Exif\0\0"))
-}
-
-/// The marker and the contents of each segment in a JPEG's main image.
-fn segments(image: &[u8]) -> impl Iterator<Item = (u8, &[u8])> {
     let mut rest = image.get(MARKER_BYTES..).unwrap_or_default();
-    std::iter::from_fn(move || {
-        let marker_start = find_marker(rest)?;
-        let (&[_, marker], segment) = rest[marker_start..].split_first_chunk::<MARKER_BYTES>()?;
-        if marker == EOI {
-            return None;
+    let mut scans = 0;
+    while let Some(marker_start) = find_marker(rest)
+        && let [_, marker, length_high, length_low, ..] = rest[marker_start..]
+        && marker != EOI
+    {
+        if marker == SOS {
+            scans += 1;
         }
-
-        let length = usize::from(u16::from_be_bytes(*segment.first_chunk()?));
-        rest = segment.get(length..).unwrap_or_default();
-        Some((marker, segment.get(LENGTH_BYTES..length).unwrap_or_default()))
-    })
+        let length = usize::from(u16::from_be_bytes([length_high, length_low]));
+        rest = rest.get(marker_start + MARKER_BYTES + length..).unwrap_or_default();
+    }
+    scans
 }
 
 /// The position of the `0xff` that starts the next JPEG marker.
