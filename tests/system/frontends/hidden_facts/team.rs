@@ -153,12 +153,12 @@ impl Team {
         ann.ok(&["kick", "den", "ada"]);
         dan.ok(&["delete-account", "--yes"]);
 
+        let _online = [&ann, &cid, &fay].map(|user| user.tail("lobby"));
         system::output(&mut cluster.server("s1").command(&["config", "set", "guests", "no"]))
             .unwrap();
         let invitation = ann.ok(&["invite", "customers", "--external"]).remove(0);
         cluster.user(EXTERNAL).ok(&["accept", &string(&invitation["links"][0])]);
 
-        let _online = [&ann, &cid, &fay].map(|user| user.tail("lobby"));
         let outsider = connect(&cluster, OUTSIDER);
         let external = connect(&cluster, EXTERNAL);
 
