@@ -249,14 +249,15 @@ fn the_largest_real_payloads_are_accepted(team: &Team) {
 #[test]
 fn excessive_documents_are_refused_and_the_largest_real_ones_are_accepted() {
     let team = Team::new();
-    the_largest_real_payloads_are_accepted(&team);
 
+    // This comes first, because an app's list of errors takes only one a second.
     let response_url = team.run_command(message(&deep_lists()));
     eventually("the app's answer is recorded as an error", LONG, || {
         let app = team.ann.ok(&["app", "list"]).remove(0);
         let is_recorded = app["refused"]["error"] == "request URL: invalid_json";
         is_recorded.then_some(()).ok_or(app.to_string())
     });
+    the_largest_real_payloads_are_accepted(&team);
     every_route_refuses(&team, &response_url);
     a_flood_is_refused_while_a_page_arrives(&team);
 

@@ -110,7 +110,11 @@ fn bots_and_joins_have_subtypes(team: &Team, recorder: &Recorder) {
     http_request("POST", url, &["Content-Type: application/json"], br#"{"text":"hooked"}"#);
 
     recorder.find(&[("/text", "named"), ("/subtype", "bot_message")]);
-    recorder.find(&[("/text", "hooked"), ("/subtype", "bot_message"), ("/username", "alerts")]);
+    recorder.find(&[
+        ("/text", "hooked"),
+        ("/subtype", "bot_message"),
+        ("/username", "alerts~hook"),
+    ]);
 
     let history = team.call("conversations.history", token, "channel=ops");
     let messages = history["messages"].as_array().unwrap();
