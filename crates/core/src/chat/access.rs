@@ -335,11 +335,12 @@ fn is_allowed_despite_level(
         // A banned user may later become the room's founder, and must then be able to lift the
         // ban. Nor can a room's moderators keep an administrator out.
         Permission::Ban => is_founder(state, room, account) || administers(state, room, account),
-        // The cluster's owner, who sees a room without members in their room list, can delete it.
-        // It would otherwise hold its name forever.
+        // The cluster's owner, who sees every room in their room list, can delete one that has no
+        // members, or only external ones. None of those can delete it, so it would otherwise hold
+        // its name forever.
         Permission::Delete => {
             owner(state) == Some(account)
-                && state.members(room).next().is_none()
+                && state.members(room).all(|member| state.is_external(member))
                 && !room.is_conversation()
         }
         _ => false,

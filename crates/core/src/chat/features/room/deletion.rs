@@ -32,7 +32,7 @@ fn authorize_deletion(
 impl FeatureHandler for DeleteRoom {
     const ACCESS: Access<Self> = Access::new(
         Scopes::CHAT,
-        Needs::Rule("Can delete it, or the owner if it has no members", authorize_deletion),
+        Needs::Rule("Can delete it, or the owner if it has no full members", authorize_deletion),
         Audit::One(&[AuditAction::RoomDeleted]),
     );
     const COST: u64 = cost::WRITE;
@@ -80,8 +80,8 @@ fn check_all_linked(context: &RequestContext<'_>) -> Result<(), Refusal> {
 }
 
 /// The cluster's owner sees every room in their list, but can delete a room to which they have no
-/// access only once it has no members. Returns the refusal that says so, or `None` if the requester
-/// is someone else or has access.
+/// access only once it has no full members. Returns the refusal that says so, or `None` if the
+/// requester is someone else or has access.
 fn refusal_for_owner(request: &DeleteRoom, context: &RequestContext<'_>) -> Option<Refusal> {
     let is_owner = context.require_rank(ChatRank::Owner).is_ok();
     if !is_owner || context.authorize(request.room, Permission::Find).is_ok() {
