@@ -750,6 +750,13 @@ generators! { d;
         d.sets(Subject::External(d.user), external.map_or(FULL_MEMBER, |_| ends_ms.unwrap_or(u64::MAX)));
         d.sets(Subject::Administrator(d.user), false);
         d.intent.acts_on = Some(d.user);
+
+        // Each room that passes to an heir leaves an entry of its own.
+        let state = d.knowledge().state();
+        let is_founder = state.rooms().any(|(room, _)| state.founder(room) == Some(d.user));
+        if external.is_some() && is_founder {
+            d.entries = Some(Entries::Any);
+        }
         Self::new(d.user, external)
     };
 

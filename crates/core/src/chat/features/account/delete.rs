@@ -18,7 +18,7 @@ use crate::chat::author::Author;
 use crate::chat::features::admin::audit::Draft;
 use crate::chat::features::admin::owner;
 use crate::chat::features::admin::owner::owner;
-use crate::chat::features::moderation::transfer::transfer_to_heirs;
+use crate::chat::features::moderation::transfer::skip_inactive_heirs;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
@@ -86,7 +86,7 @@ impl FeatureHandler for DeleteAccount {
         // Each room that the account founded passes to the member who is next in line, which every
         // server derives by itself. If that member is inactive (suspended, for example), the room
         // skips them. Only such a transfer must be written, because a suspension can end.
-        transfer_to_heirs(context, self.account, |skips_inactive| skips_inactive)?;
+        skip_inactive_heirs(context, self.account)?;
 
         // The request responds in a second run, once the linked servers have this write.
         let register_of =

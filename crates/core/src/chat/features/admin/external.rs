@@ -163,7 +163,11 @@ impl FeatureHandler for SetExternal {
     const ACCESS: Access<Self> = Access::new(
         Scopes::FULL,
         Needs::Rank(ChatRank::Administrator),
-        Audit::One(&[AuditAction::MadeExternal, AuditAction::MadeFullMember]),
+        Audit::Each(&[
+            AuditAction::MadeExternal,
+            AuditAction::MadeFullMember,
+            AuditAction::RoomTransferred,
+        ]),
     );
     const COST: u64 = cost::WRITE;
 
@@ -198,8 +202,8 @@ impl FeatureHandler for SetExternal {
             let draft = Draft::new(AuditAction::MadeExternal, context.account());
             context.audit(draft.until(ends_ms.unwrap_or(0)).target(account));
 
-            // An external member can't be a founder. The closure selects all of their rooms.
-            transfer_to_heirs(context, account, |_| true)?;
+            // An external member can't be a founder.
+            transfer_to_heirs(context, account)?;
         } else {
             let draft = Draft::new(AuditAction::MadeFullMember, context.account());
             context.audit(draft.target(account));

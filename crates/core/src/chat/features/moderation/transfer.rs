@@ -9,13 +9,14 @@ pub use chatty_protocol::features::moderation::transfer::TransferRoom;
 use super::roles::set_rank;
 use crate::chat::access::{Permission, is_removed};
 use crate::chat::author::Author;
+use crate::chat::features::admin::audit::Draft;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
-use crate::types::id::AccountId;
+use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for TransferRoom {
@@ -76,34 +77,57 @@ impl FeatureHandler for TransferRoom {
     }
 }
 
-/// Transfers each of a founder's rooms to its heir, if it has an active one. Suspended and deleted
-/// accounts are inactive, and so are visitors, who have no account.
-///
-/// `should_transfer` decides for each room. Its argument is `true` if the heir was chosen only
-/// because a member with a better claim is inactive.
+/// Transfers the rooms of a founder who is about to become an external member. As when a founder
+/// leaves, each transfer is shown in its room and recorded in the audit log.
 pub(crate) fn transfer_to_heirs(
     context: &mut RequestContext<'_>,
     founder: AccountId,
-    should_transfer: impl Fn(bool) -> bool,
 ) -> Result<(), Refusal> {
+    for Inheritance { room, heir, .. } in inheritances(context, founder) {
+        let draft = Draft::new(AuditAction::RoomTransferred, context.account());
+        context.audit(draft.room(room).target(heir));
+        context.transfer_as(founder, room, heir)?;
+    }
+    Ok(())
+}
+
+/// Transfers those rooms of a founder whose heir was chosen only because a member with a better
+/// claim is inactive.
+pub(crate) fn skip_inactive_heirs(
+    context: &mut RequestContext<'_>,
+    founder: AccountId,
+) -> Result<(), Refusal> {
+    for Inheritance { room, heir, skips_inactive_member } in inheritances(context, founder) {
+        if skips_inactive_member {
+            context.change_as(Author::without_session(founder), registers::founder(room), &heir)?;
+        }
+    }
+    Ok(())
+}
+
+/// A room, and the member who gets it from its founder.
+struct Inheritance {
+    room: RoomId,
+    heir: AccountId,
+    /// Whether a member with a better claim is inactive.
+    skips_inactive_member: bool,
+}
+
+/// Each of a founder's rooms that has an active heir. Suspended and deleted accounts are inactive,
+/// and so are visitors, who have no account.
+fn inheritances(context: &RequestContext<'_>, founder: AccountId) -> Vec<Inheritance> {
     let state = context.state();
     let is_inactive =
         |member| is_removed(state, context.clock_ms(), member) || state.is_visitor(member);
 
     let founded_rooms = state.rooms().filter(|(room, _)| state.founder(*room) == Some(founder));
-    let transfers: Vec<_> = founded_rooms
+    founded_rooms
         .filter_map(|(room, _)| {
             // `next_founder` ranks last the members for whom its closure returns `true`, but still
             // picks one of them if there is nobody else.
             let first_in_line = state.next_founder(room, |member| state.is_visitor(member))?;
             let heir = state.next_founder(room, is_inactive).filter(|heir| !is_inactive(*heir))?;
-            let skips_inactive_member = heir != first_in_line;
-            should_transfer(skips_inactive_member).then_some((room, heir))
+            Some(Inheritance { room, heir, skips_inactive_member: heir != first_in_line })
         })
-        .collect();
-
-    for (room, heir) in transfers {
-        context.change_as(Author::without_session(founder), registers::founder(room), &heir)?;
-    }
-    Ok(())
+        .collect()
 }

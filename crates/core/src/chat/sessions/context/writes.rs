@@ -20,14 +20,15 @@ use super::RequestContext;
 use crate::chat::Chat;
 use crate::chat::access::{BanRemaining, Removal, Scope};
 use crate::chat::author::Author;
-use crate::chat::features::admin::audit::{Draft, describe_event};
+use crate::chat::features::admin::audit::{AuditFilter, Draft, describe_event};
+use crate::chat::gate::Audit;
 use crate::chat::history::retention::write_cutoff;
 use crate::chat::registers::{self, TypedKey};
 use crate::chat::sessions::request::uncommitted::UncommittedKick;
 use crate::chat::sessions::request::write::RegisterWrite;
 use crate::chat::state::Refusal;
 use crate::store::register::RegisterKey;
-use crate::types::event::{Body, EncodedBody, Identity, Join, Kick};
+use crate::types::event::{Body, EncodedBody, Identity, Join, Kick, Rank, Role};
 use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId};
 use crate::types::time::{Hlc, Key};
 use crate::wire::session::{ErrorReason, Request};
@@ -114,6 +115,49 @@ impl RequestContext<'_> {
         )?;
         self.chat.sessions.await_own(self.id, key);
         Ok(key)
+    }
+
+    /// Transfers a room to `heir`, and shows that in the room. The caller writes the audit record.
+    ///
+    /// The writes are in the founder's name, because the requester may be someone of whom the
+    /// room's external members must not learn.
+    pub(crate) fn transfer_as(
+        &mut self,
+        founder: AccountId,
+        room: RoomId,
+        heir: AccountId,
+    ) -> Result<(), Refusal> {
+        Chat::check_writable(self.node, RequestId(0))?;
+        let seen = self.chat.sessions.seen(self.id);
+
+        // The rank comes first, so that a retry after a crash finds the transfer incomplete.
+        let body = Body::Role(Role {
+            nick: self.chat.nick_of(founder),
+            account: heir,
+            account_nick: self.chat.nick_of(heir),
+            role: Rank::Founder,
+        });
+        let mid = Mid::at(self.now.wall_ms, self.node.rng.bits128());
+        let identity = Identity { room, account: founder, mid };
+        let register = RegisterKey::Role(room, heir);
+        self.chat
+            .append_write(self.node, self.now, seen, register, identity, (&body).into())
+            .map_err(|error| (ErrorReason::Invalid, error))?;
+
+        // A record that is derived from this write would name the founder as the one who acted.
+        let mut no_record = AuditFilter::new(Audit::None);
+        let author = Author::without_session(founder);
+        let change = registers::founder(room).change(&heir);
+        let key = self.chat.append_change(
+            self.node,
+            self.now,
+            author,
+            room,
+            change,
+            Some(&mut no_record),
+        )?;
+        self.chat.sessions.await_own(self.id, key);
+        Ok(())
     }
 
     /// Sets a room's retention cutoff, which deletes the messages whose IDs contain the Unix

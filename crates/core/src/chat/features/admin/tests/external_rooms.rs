@@ -2,6 +2,7 @@
 
 use super::administrators::team;
 use crate::chat::features::room::naming::DeleteRoom;
+use crate::chat::tests::world;
 use crate::types::id::RoomId;
 
 #[test]
@@ -17,4 +18,23 @@ fn owner_can_delete_a_private_room_of_only_external_members() {
 
     cluster.succeeds(&olga, &DeleteRoom { room });
     assert_eq!(cluster.converged().name(room), None);
+}
+
+#[test]
+fn room_of_a_founder_who_is_made_external_passes_on_with_a_notice_and_an_audit_entry() {
+    let (mut cluster, [olga, _, bob]) = team();
+    let cid = cluster.guest(0, "cid");
+    cluster.join_room(&cid, "lobby");
+
+    cluster.make_external(&olga, &bob, None);
+    assert_eq!(cluster.converged().founder(RoomId::public("lobby")), Some(cid.account));
+
+    let history = cluster.history(&cid, &world::room("lobby"));
+    assert!(history.contains("bob makes cid"), "{history}");
+
+    let log = cluster.audit_log(&olga);
+    let transfers: Vec<_> = log.iter().filter(|entry| entry.contains("transferred")).collect();
+    assert_eq!(transfers.len(), 1, "{log:?}");
+    assert!(transfers[0].starts_with("olga transferred"), "{log:?}");
+    assert!(log.iter().any(|entry| entry.starts_with("olga made bob an external")), "{log:?}");
 }
