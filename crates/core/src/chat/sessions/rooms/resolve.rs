@@ -26,6 +26,7 @@ use crate::types::event::Identity;
 use crate::types::id::{Mid, RoomId, SessionId};
 use crate::types::strings::name::{check_direction, fold};
 use crate::types::time::{Hlc, Now};
+use crate::types::translatable::Text;
 use crate::wire::session::{
     ErrorReason, Item, Opened, RoomList, Target, id_and_name, validate_room,
 };
@@ -168,9 +169,7 @@ impl Chat {
             // Only someone who was in the room learns that it has been deleted.
             let was_member = self.state.membership(room, account).is_some();
             if was_member && self.state.is_deleted(room) {
-                let reason =
-                    text!("target-room-deleted", "the room this was meant for has been deleted");
-                return Err((ErrorReason::Expired, reason));
+                return Err((ErrorReason::Expired, target_room_deleted()));
             }
             return Err(refusal);
         }
@@ -178,10 +177,15 @@ impl Chat {
         self.check_not_lost(id, name)?;
         let current = self.id_for_name(node, id, name)?;
         let Some(room) = self.resolve_by_send_time(node, id, mid, current, name) else {
-            let reason = text!(
-                "target-room-replaced",
-                "the room this was meant for has been deleted; this is a new room with the same name"
-            );
+            let has_new_room = self.state.name(current).is_some();
+            let reason = if has_new_room {
+                text!(
+                    "target-room-replaced",
+                    "the room this was meant for has been deleted; this is a new room with the same name"
+                )
+            } else {
+                self.just_deleted_reason(node, now, name).unwrap_or_else(target_room_deleted)
+            };
             return Err((ErrorReason::Expired, reason));
         };
 
@@ -315,25 +319,37 @@ impl Chat {
     /// belong to a room that was just deleted.
     pub(crate) fn check_name(&self, node: &Node, now: Now, name: &str) -> Result<(), Refusal> {
         check_direction(name).map_err(|error| (ErrorReason::Invalid, error))?;
+        match self.just_deleted_reason(node, now, name) {
+            Some(reason) => Err((ErrorReason::Forbidden, reason)),
+            None => Ok(()),
+        }
+    }
 
+    /// Says when the name of a room that was just deleted can be reused. Returns `None` if no
+    /// deletion blocks the name.
+    fn just_deleted_reason(&self, node: &Node, now: Now, name: &str) -> Option<Text> {
         // Messages that are dated up to `freed_ms` were meant for a deleted room. The name stays
         // blocked until even a slow clock has passed that time.
         let freed_ms = self.state.freed_ms(name);
         let blocked_until_ms = freed_ms.saturating_add(node.config.timing.max_skew_ms);
         let now_ms = node.clock.client_time_ms(now);
         if blocked_until_ms < now_ms {
-            return Ok(());
+            return None;
         }
 
         let seconds = (blocked_until_ms - now_ms) / 1000 + 1;
-        let reason = text!(
+        Some(text!(
             "room-just-deleted",
             "{name} was just deleted; its name can be reused in {seconds} s",
             name,
             seconds
-        );
-        Err((ErrorReason::Forbidden, reason))
+        ))
     }
+}
+
+/// The reason for refusing a message whose room no longer exists.
+fn target_room_deleted() -> Text {
+    text!("target-room-deleted", "the room this was meant for has been deleted")
 }
 
 /// The time as of which to resolve the room name in a message, in Unix milliseconds. It is usually

@@ -272,6 +272,29 @@ fn message_for_deleted_room_does_not_reach_successor() {
 }
 
 #[test]
+fn message_for_deleted_room_mentions_a_new_room_only_if_there_is_one() {
+    let (mut world, ann, bob) = tea(1);
+    let send = |world: &mut World| {
+        let request = world.request();
+        let mid = Mid::at(WALL_MS, 1);
+        let to = room("tea");
+        let text = "late".into();
+        world.submit(ann, Request::Send(Send { request, to, mid, text, level: Level::Stored }));
+        answer(&world.transcript(ann)).to_owned()
+    };
+
+    assert_eq!(outcome_of(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") }), "done");
+    assert_eq!(send(&mut world), "Expired: tea was just deleted; its name can be reused in 7 s");
+
+    world.pass_ms(6001);
+    assert_eq!(send(&mut world), "Expired: the room this was meant for has been deleted");
+
+    world.open(bob, "tea", Mode::Join);
+    let refusal = send(&mut world);
+    assert!(refusal.ends_with("this is a new room with the same name"), "{refusal}");
+}
+
+#[test]
 fn message_reaches_room_that_had_name_when_written() {
     let (mut world, ann, _) = tea(1);
     world.pass_ms(3000);
