@@ -198,7 +198,7 @@ commands! {
     row(OWNER, "/suspend NICK [WHY], /unsuspend NICK", "suspend or restore an account", "/suspend bob spam", &[]),
     /// See [Passwords](../use/passwords.md).
     row(OWNER, "/reset-password NICK", "create a password reset link", "/reset-password bob", &[]),
-    row(OWNER, "/appoint NICK [ROOM]", "give an unmoderated room an op", "/appoint bob tea", &[]),
+    row(OWNER, "/appoint NICK [ROOM]", "appoint a missing moderator", "/appoint bob tea", &[]),
     row(OWNER, "/appoint NICK as inviter", "set role: inviter, owner, member", "/appoint bob as inviter", &[]),
     /// Only the owner can delete someone else's. `--messages` also deletes its messages and reactions.
     row(OWNER, "/delete-account [NICK] [--messages]", "delete your or a user's account", "/delete-account --messages",

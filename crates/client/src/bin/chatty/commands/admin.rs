@@ -124,14 +124,22 @@ pub async fn people(context: &CommandContext) -> Result<(), Trouble> {
     Ok(())
 }
 
+/// Formats a room as a line of `people --rooms`.
+fn format_room(name: &str, members: u64, moderators: u64) -> String {
+    let members = count(members, "member", "members");
+    let moderators = match moderators {
+        0 => "no moderator".into(),
+        _ => count(moderators, "moderator", "moderators"),
+    };
+    format!("{:<20} {members:>13}, {moderators}", sanitize::one_line(name))
+}
+
 /// Lists all rooms of the cluster, for `people --rooms`.
 pub async fn rooms(context: &CommandContext) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
     for Place { name, members, ops, .. } in chat.rooms_of_cluster().await? {
         context.out.print(&RoomSummaryObject { room: &name, members, ops }, |_| {
-            let members = count(members.into(), "member", "members");
-            let ops = if ops == 0 { "no op".into() } else { count(ops.into(), "op", "ops") };
-            format!("{:<20} {members:>13}, {ops}", sanitize::one_line(&name))
+            format_room(&name, members.into(), ops.into())
         })?;
     }
     Ok(())
@@ -244,6 +252,21 @@ async fn assign_role(
     };
     out.print(&object, |_| {
         let scope = room.map_or("the cluster".into(), sanitize::one_line);
+        // Only the JSON calls a moderator "op".
+        let role = if room.is_some() { "a moderator" } else { role };
         format!("{} is now {role} of {scope}", sanitize::one_line(nick))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::format_room;
+
+    #[test]
+    fn room_list_counts_moderators() {
+        for (moderators, end) in [(0, "no moderator"), (1, "1 moderator"), (2, "2 moderators")] {
+            let line = format_room("tea", 3, moderators);
+            assert!(line.ends_with(&format!("3 members, {end}")), "{line}");
+        }
+    }
 }
