@@ -158,13 +158,19 @@ pub(crate) fn servers(status: &Status) -> String {
     tr!("view-servers", "Servers:\n{list}", list = lines.join("\n"))
 }
 
-/// Lists the pinned messages, each with its author.
-pub(crate) fn pinned(entries: &[&RawEntry]) -> String {
+/// Lists the pinned messages, each with its author. `is_external` says whose name must be labelled
+/// as an external member's.
+pub(crate) fn pinned(entries: &[&RawEntry], is_external: impl Fn(AccountId) -> bool) -> String {
     if entries.is_empty() {
         return tr!("view-no-pins", "No pinned messages. Moderators can pin one with /pin TEXT.");
     }
 
-    let line = |entry: &&RawEntry| format!("  {}: {}", entry.author_label(), entry.summary());
+    let line = |entry: &&RawEntry| {
+        let author = entry.who.as_ref().map(|(account, nick)| {
+            translate(&labelled_name(*account, nick, is_external(*account)))
+        });
+        format!("  {}: {}", author.unwrap_or_default(), entry.summary())
+    };
     tr!("view-pins", "pinned:\n{list}", list = listed(entries.iter().map(line), entries.len()))
 }
 

@@ -570,7 +570,7 @@ impl View {
 
         let messages: Vec<&RawEntry> =
             pinned.iter().filter_map(|message| conversation.message(*message)).collect();
-        Some(crate::commands::format::pinned(&messages))
+        Some(crate::commands::format::pinned(&messages, |account| self.people.is_external(account)))
     }
 
     /// The completions for the last word of `before`, which is the text before the cursor. The most

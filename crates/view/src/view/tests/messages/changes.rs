@@ -43,6 +43,25 @@ fn edit_and_deletion_reach_timeline_quote_thread_and_pins() {
 }
 
 #[test]
+fn list_of_pins_labels_an_external_author() {
+    use crate::view::tests::people::{profile, show};
+
+    let pin = message(1, COOK, "soup", None);
+    let rooms = vec![listed("deck", 0, 0)];
+    let mut front_end = TestFrontEnd::before_any_server(ServerAge::Now, rooms, vec![]);
+    front_end.minor = chatty_protocol::session::ACTIVITY_SINCE;
+    front_end.profiles = vec![profile(COOK, "cook", "")];
+    front_end.profiles[0].is_external = true;
+    front_end.pass(0);
+    front_end.act(show(&[COOK], &[]));
+    front_end.pass(1000);
+
+    let View { messages, files, conversations, session, .. } = &mut front_end.view;
+    messages.show_pins(room("deck"), &[pin], &mut files.tickets, conversations, session);
+    assert_eq!(front_end.texts().last().unwrap(), "pinned:\n  cook (external): soup");
+}
+
+#[test]
 fn message_that_is_being_sent_hides_the_one_before_from_commands() {
     let mut front_end = in_deck(&[message(1, ME, "keep", None)]);
     assert!(front_end.view.last_editable().is_some());
