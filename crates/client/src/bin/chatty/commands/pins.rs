@@ -59,7 +59,7 @@ pub async fn list(context: &CommandContext, room: &str) -> Result<(), Trouble> {
 /// reported, but doesn't fail the command.
 pub async fn show_on_join(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
     match chat.detailed_pins(room).await {
-        Ok(pins) => pins.iter().try_for_each(|message| out.pinned(message)),
+        Ok(pins) => out.pinned(chat, &pins).await,
         // An older server doesn't know the request, and has no pins.
         Err(Failure::Refused(Code::Unknown, _)) => Ok(()),
         Err(failure) => {

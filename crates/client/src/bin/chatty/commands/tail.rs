@@ -12,13 +12,14 @@ use std::time::Duration;
 
 use chatty_client::{Activity, Chat, Direct, Event, Events, MessageChange};
 use chatty_protocol::features::majority::CUT_OFF_NOTICE;
-use chatty_protocol::id::RoomId;
+use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::time::Key;
 use chatty_view::connection::CONTACT_RESTORED_NOTICE;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::Trouble;
 use crate::args::Answers;
+use crate::commands::profile::external_among;
 use crate::commands::run::{CommandContext, last_messages, suggest_room};
 use crate::commands::signals::StopSignals;
 use crate::output::changes::{ChangeObject, StaleObject};
@@ -28,6 +29,40 @@ use crate::output::printer::{self, Printer};
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// How often the direct messages that were printed are marked as shown.
 const MARK_INTERVAL: Duration = Duration::from_millis(500);
+/// The longest that a message waits for the lookup of its author.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long the result of that lookup is used.
+const LOOKUP_LIFETIME: Duration = Duration::from_secs(600);
+/// The maximum number of authors whose lookups are remembered.
+const AUTHORS_MAX: usize = 100_000;
+
+/// Remembers which authors are external members, so that few messages need a lookup.
+#[derive(Default)]
+struct ExternalAuthors {
+    /// Whether each author is external, and when that was looked up.
+    known: BTreeMap<AccountId, (bool, Instant)>,
+}
+
+impl ExternalAuthors {
+    /// Whether an author is an external member. A failed lookup counts as no, because it must not
+    /// keep messages from being printed.
+    async fn contains(&mut self, chat: &Chat, author: AccountId) -> bool {
+        if let Some((is_external, looked_up_at)) = self.known.get(&author)
+            && looked_up_at.elapsed() < LOOKUP_LIFETIME
+        {
+            return *is_external;
+        }
+
+        let lookup = timeout(LOOKUP_TIMEOUT, external_among(chat, std::iter::once(author))).await;
+        let is_external = matches!(lookup, Ok(Ok(external)) if external.contains(&author));
+
+        if self.known.len() >= AUTHORS_MAX {
+            self.known.clear();
+        }
+        self.known.insert(author, (is_external, Instant::now()));
+        is_external
+    }
+}
 
 /// Collects the direct messages that were printed, until the server is told to mark them as shown.
 #[derive(Debug, Default)]
@@ -99,7 +134,13 @@ pub async fn run(
         () = stop.recv() => return Ok(()),
     };
     let idle = IdleTimer::new(until_idle);
-    let mut tail = Tail { out: context.out, room_names, marks: Marks::default(), idle };
+    let mut tail = Tail {
+        out: context.out,
+        room_names,
+        marks: Marks::default(),
+        idle,
+        external: ExternalAuthors::default(),
+    };
     tail.idle.restart();
 
     let result = tail.follow(&chat, &mut events, &mut stop).await;
@@ -149,8 +190,14 @@ async fn open_rooms(
             printer::print_error(&reason);
         }
 
-        for message in last_messages(&chat, &opened, last).await? {
-            context.out.followed(&message)?;
+        let messages = last_messages(&chat, &opened, last).await?;
+        let external = if context.out.is_json() {
+            Printer::external_authors(&chat, messages.iter()).await
+        } else {
+            Vec::new()
+        };
+        for message in &messages {
+            context.out.followed(message, external.contains(&message.account))?;
         }
         printer::note_complete(opened.complete, &opened.unreachable);
         room_names.insert(opened.room.id, opened.room.name);
@@ -165,6 +212,7 @@ struct Tail {
     room_names: BTreeMap<RoomId, String>,
     marks: Marks,
     idle: IdleTimer,
+    external: ExternalAuthors,
 }
 
 impl Tail {
@@ -209,7 +257,10 @@ impl Tail {
     async fn show(&mut self, chat: &Chat, activity: Activity) -> Result<(), Trouble> {
         match activity {
             Activity::Message(message) => {
-                self.out.followed(&message)?;
+                // Only the JSON says whether the author is external.
+                let is_external =
+                    self.out.is_json() && self.external.contains(chat, message.account).await;
+                self.out.followed(&message, is_external)?;
                 let is_direct = message.to.is_some();
                 if is_direct {
                     self.marks.shown(message.room_id, message.key);

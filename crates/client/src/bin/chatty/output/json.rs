@@ -58,7 +58,7 @@ pub struct MessageObject<'a> {
     bot: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     imported: bool,
-    /// Whether the author is an external member. Only lists of messages have this key.
+    /// Whether the author is an external member.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     external: bool,
     /// Whether this is a reply that the web app and the terminal show only in its thread.
@@ -170,13 +170,13 @@ impl<'a> MessageObject<'a> {
     }
 
     /// The object for a pinned message that is shown on joining a room.
-    pub fn pinned(message: &'a DetailedMessage) -> Self {
-        Self { kind: Some("pinned"), ..Self::of(message) }
+    pub fn pinned(message: &'a DetailedMessage, external: &[AccountId]) -> Self {
+        Self { kind: Some("pinned"), ..Self::listed(message, external) }
     }
 
     /// The object for a message that `tail` prints. A direct message gets the type `dm`.
-    pub fn followed(message: &'a DetailedMessage) -> Self {
-        Self { kind: message.to.as_ref().map(|_| "dm"), ..Self::of(message) }
+    pub fn followed(message: &'a DetailedMessage, is_external: bool) -> Self {
+        Self { kind: message.to.as_ref().map(|_| "dm"), external: is_external, ..Self::of(message) }
     }
 }
 
@@ -598,9 +598,14 @@ mod tests {
     #[test]
     fn only_an_external_author_is_flagged_as_external() {
         let message = message();
-        let flagged = MessageObject::listed(&message, &[message.account]);
-        let flagged = chatty_client::sanitize::json(&flagged).unwrap();
-        assert!(flagged.ends_with(r#""external":true}"#), "{flagged}");
+        for flagged in [
+            MessageObject::listed(&message, &[message.account]),
+            MessageObject::pinned(&message, &[message.account]),
+            MessageObject::followed(&message, true),
+        ] {
+            let flagged = chatty_client::sanitize::json(&flagged).unwrap();
+            assert!(flagged.ends_with(r#""external":true}"#), "{flagged}");
+        }
 
         let plain = chatty_client::sanitize::json(&MessageObject::listed(&message, &[])).unwrap();
         assert!(!plain.contains("external"), "{plain}");
@@ -611,7 +616,8 @@ mod tests {
         let mut direct = message();
         direct.message.to = Some("bob".into());
         direct.message.room = "@bob".into();
-        let written = chatty_client::sanitize::json(&MessageObject::followed(&direct)).unwrap();
+        let written =
+            chatty_client::sanitize::json(&MessageObject::followed(&direct, false)).unwrap();
         assert!(written.starts_with(r#"{"type":"dm","room":"@bob""#), "{written}");
         let account = AccountId::new(5);
         let kicked = What::Kicked { account, nick: "bob".into(), reason: "enough".into() };

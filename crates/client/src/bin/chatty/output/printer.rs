@@ -145,17 +145,23 @@ impl Printer {
         Ok(())
     }
 
-    /// Prints a pinned message.
-    pub fn pinned(self, message: &DetailedMessage) -> Result<(), Trouble> {
-        self.print(&MessageObject::pinned(message), |paint| {
-            format!("{} {}", paint.dim("pinned"), marked_line(paint, message, &[], &[]))
-        })
+    /// Prints the pinned messages of a room that the user has just joined.
+    pub async fn pinned(self, chat: &Chat, pins: &[DetailedMessage]) -> Result<(), Trouble> {
+        let external = Self::external_authors(chat, pins.iter()).await;
+        for message in pins {
+            self.print(&MessageObject::pinned(message, &external), |paint| {
+                format!("{} {}", paint.dim("pinned"), marked_line(paint, message, &[], &external))
+            })?;
+        }
+        Ok(())
     }
 
     /// Prints a message for `chatty tail`, which follows a conversation. The text form has no marks
     /// such as `(edited)`, because scripts match these lines.
-    pub fn followed(self, message: &DetailedMessage) -> Result<(), Trouble> {
-        self.print(&MessageObject::followed(message), |paint| message_line(paint, message))
+    pub fn followed(self, message: &DetailedMessage, is_external: bool) -> Result<(), Trouble> {
+        self.print(&MessageObject::followed(message, is_external), |paint| {
+            message_line(paint, message)
+        })
     }
 
     /// Prints a room event, such as a join. With `is_ban`, a kick is described as a ban.
