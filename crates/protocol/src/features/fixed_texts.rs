@@ -23,12 +23,21 @@ pub const CLOSED_NOT_MODERATOR: &str = "you left the room and are no longer its 
 pub const CLOSED_CREATED_TWICE: &str = "the room is private, and someone else created it first";
 /// The user joined one of two concurrent creations of the room, and the other was made private.
 pub const CLOSED_NAME_CONTESTED: &str = "someone else created a private room with the same name during a network outage, and you are not a member of it";
+/// An external member shares no room with someone in a conversation.
+const CLOSED_NEEDS_SHARED_ROOM: &str =
+    "external members can only exchange messages with the people in their rooms";
 /// The warning that comes with a webhook whose URLs each reach only one server.
 pub const WEBHOOK_NO_FAILOVER: &str = "The servers don't share a public name, so a URL works only while its server is up. Ask the operator for one name that leads to all servers.";
 
 /// The translatable form of [`CLOSED_NAME_CONTESTED`], which is also the reason of a refusal.
 pub fn name_contested() -> Text {
     text!("closed-name-contested", CLOSED_NAME_CONTESTED)
+}
+
+/// Explains why two users can't exchange messages outside rooms. This is the reason both for a
+/// refusal and for closing a group conversation.
+pub fn needs_shared_room() -> Text {
+    text!("external-needs-shared-room", CLOSED_NEEDS_SHARED_ROOM)
 }
 
 /// The translatable form of the fixed text with this English, or `None` for any other text.
@@ -42,6 +51,7 @@ pub fn find(english: &str) -> Option<Text> {
         text!("closed-not-moderator", CLOSED_NOT_MODERATOR),
         text!("closed-created-twice", CLOSED_CREATED_TWICE),
         name_contested(),
+        needs_shared_room(),
         text!("webhook-no-failover", WEBHOOK_NO_FAILOVER),
     ];
     fixed_texts.into_iter().find(|text| *text == english)

@@ -9,12 +9,11 @@
 //! The file also has the refusals for rooms that don't exist, or that this server may not have
 //! received yet.
 
-use chatty_protocol::features::fixed_texts::name_contested;
+use chatty_protocol::features::fixed_texts::{name_contested, needs_shared_room};
 use chatty_protocol::features::room::flags::archived_reason;
 use chatty_protocol::features::room::policy::{Door, Writers};
 
 use super::{AccessLevel, Permission};
-use crate::chat::state::external::needs_shared_room;
 use crate::chat::state::{Refusal, ReplicatedState};
 use crate::text;
 use crate::types::id::{RoomId, ServerName};

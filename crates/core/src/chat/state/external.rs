@@ -9,12 +9,12 @@
 //! group conversation in another chat: see `imported_direct.rs`.
 
 use chatty_protocol::features::admin::external::External;
+use chatty_protocol::features::fixed_texts::needs_shared_room;
 
 use super::imported_direct::{is_group_direct, peer};
 use super::members::has_unused_admission;
 use super::{Refusal, ReplicatedState};
 use crate::bugs::bug;
-use crate::types::translatable::Text;
 
 use crate::chat::registers::{self, EXTERNAL};
 use crate::store::register::RegisterKey;
@@ -162,12 +162,4 @@ impl ReplicatedState {
         }
         Err((ErrorReason::Forbidden, needs_shared_room()))
     }
-}
-
-/// The text that explains why two users can't exchange messages outside rooms.
-pub(crate) fn needs_shared_room() -> Text {
-    text!(
-        "external-needs-shared-room",
-        "external members can only exchange messages with the people in their rooms"
-    )
 }

@@ -13,10 +13,10 @@
 
 use std::collections::BTreeSet;
 
+use chatty_protocol::features::fixed_texts::needs_shared_room;
 use chatty_protocol::features::moderation::reports::ReportsChanged;
 
 use crate::chat::access::reports::{is_returned, receives};
-use crate::chat::state::external::needs_shared_room;
 use crate::chat::state::imported_direct::is_group_direct;
 use crate::chat::{Chat, registers};
 use crate::node::Node;

@@ -1,5 +1,7 @@
 //! Who can be given a role, and what ends with a user's full membership.
 
+use chatty_protocol::features::fixed_texts;
+
 use crate::chat::features::Role;
 use crate::chat::features::admin::external::SetExternal;
 use crate::chat::features::admin::tests::administrators::{ban, team};
@@ -9,6 +11,7 @@ use crate::chat::features::user_ref::UserRef;
 use crate::chat::tests::cluster::{Cluster, User};
 use crate::types::event::Rank;
 use crate::types::id::RoomId;
+use crate::wire::session::{ClosedWhy, Item, by_id};
 
 fn promote_cid(cluster: &mut Cluster, moderator: &User, room: &str) -> String {
     cluster.request(moderator, |request, _| {
@@ -67,4 +70,28 @@ fn group_conversation_shows_no_profiles_to_a_cut_off_member() {
     let state = cluster.converged();
     assert!(!state.hides_user(cid.account, ada.account), "the conversation still names her");
     assert!(state.hides_profile(cid.account, ada.account));
+}
+
+#[test]
+fn cut_off_member_gets_a_reason_that_clients_can_translate() {
+    let (mut cluster, [olga, ada, bob]) = team();
+    let cid = cluster.guest(0, "cid");
+    cluster.join_room(&ada, "lobby");
+    cluster.join_room(&cid, "lobby");
+    let others = vec![UserRef::Account(ada.account), UserRef::Account(cid.account)];
+    cluster.submit(&bob, &OpenGroupConversation::new(others));
+    cluster.make_external(&olga, &cid, None);
+
+    let group = RoomId::conversation(&[ada.account, bob.account, cid.account].into());
+    let group_ref = by_id(group, cluster.converged().name(group).unwrap());
+    cluster.join_room(&cid, &group_ref);
+    cluster.succeeds(&bob, &ban("lobby", "cid"));
+    cluster.pass(1000);
+
+    let cause = cluster.take(&cid).iter().find_map(|item| match &**item {
+        Item::RoomClosed(closed) if closed.room == group => Some(closed.why.clone()),
+        _ => None,
+    });
+    let Some(ClosedWhy::Kicked { reason, .. }) = cause else { panic!("{cause:?}") };
+    assert_eq!(fixed_texts::find(&reason), Some(fixed_texts::needs_shared_room()));
 }
