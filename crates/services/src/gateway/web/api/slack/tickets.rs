@@ -43,22 +43,47 @@ pub(super) enum Target {
         /// The IDs of the modals that the user had open, the bottom one first.
         modals: Vec<Mid>,
     },
-    /// The modal with this ID. The ID contains the time at which the modal was opened.
-    Modal(Mid),
+    /// A modal.
+    Modal {
+        /// The modal's ID, which contains the time at which the modal was opened.
+        id: Mid,
+        /// The IDs of the modals below this one, the bottom one first. They are encoded after the
+        /// ticket, where servers of 0.5.0 ignore them.
+        #[serde(skip)]
+        below: Vec<Mid>,
+    },
     /// The user's App Home.
     Home,
+}
+
+impl Target {
+    /// The target for each modal of a stack, the bottom one first.
+    pub(super) fn modals(stack: &[Mid]) -> Vec<Self> {
+        let modal_at =
+            |depth: usize| Self::Modal { id: stack[depth], below: stack[..depth].to_vec() };
+        (0..stack.len()).map(modal_at).collect()
+    }
+
+    /// The stack that ends with this view. It is empty for an App Home, and `None` for a trigger.
+    pub(super) fn stack(&self) -> Option<Vec<Mid>> {
+        match self {
+            Self::Modal { id, below } => Some([&below[..], &[*id]].concat()),
+            Self::Home => Some(Vec::new()),
+            Self::Trigger { .. } => None,
+        }
+    }
 }
 
 impl Ticket {
     /// Encrypts the ticket into an ID that only the calling app can use. The same ticket always
     /// gives the same ID.
     pub(super) async fn seal(&self, call: &Call) -> Result<String, SlackError> {
-        let bytes = to_bytes(&(call.account(), self));
+        let bytes = self.encode(call.account());
         // The replica has the cluster's key.
         let sealed = inspect(&call.gateway, move |replica| replica.seal_app_ticket(&bytes)).await?;
         let kind = match self.target {
             Target::Trigger { .. } => 'X',
-            Target::Modal(_) | Target::Home => 'V',
+            Target::Modal { .. } | Target::Home => 'V',
         };
         Ok(format!("{kind}{}", sealed.reveal().to_ascii_uppercase()))
     }
@@ -73,20 +98,64 @@ impl Ticket {
         // Skip the first letter, which only shows the ID's kind and is not encrypted.
         let sealed = Secret::new(id.get(1..).unwrap_or_default());
         let bytes = inspect(&call.gateway, move |replica| replica.open_app_ticket(&sealed)).await?;
-        let Some(bytes) = bytes else { return Ok(None) };
+        Ok(bytes.and_then(|bytes| Self::decode(&bytes, call.account())))
+    }
 
-        match postcard::from_bytes::<(AccountId, Self)>(&bytes) {
-            Ok((app, ticket)) if app == call.account() => Ok(Some(ticket)),
-            _ => Ok(None),
+    /// The bytes that are encrypted into an ID for this app.
+    fn encode(&self, app: AccountId) -> Vec<u8> {
+        let mut bytes = to_bytes(&(app, self));
+        if let Target::Modal { below, .. } = &self.target
+            && !below.is_empty()
+        {
+            bytes.extend_from_slice(&to_bytes(below));
         }
+        bytes
+    }
+
+    /// The inverse of [`Self::encode`]. Returns `None` for another app's ticket.
+    fn decode(bytes: &[u8], app: AccountId) -> Option<Self> {
+        let ((owner, mut ticket), rest) =
+            postcard::take_from_bytes::<(AccountId, Self)>(bytes).ok()?;
+        if let Target::Modal { below, .. } = &mut ticket.target
+            && !rest.is_empty()
+        {
+            *below = postcard::from_bytes(rest).ok()?;
+        }
+        (owner == app).then_some(ticket)
     }
 
     /// Whether it is too late to use the trigger or to update the view.
     pub(super) fn is_expired(&self, now_ms: u64) -> bool {
         match self.target {
             Target::Trigger { made_ms, .. } => now_ms > made_ms + TRIGGER_MS,
-            Target::Modal(id) => now_ms > id.unix_ms() + MODAL_LIFETIME_MS,
+            Target::Modal { id, .. } => now_ms > id.unix_ms() + MODAL_LIFETIME_MS,
             Target::Home => false,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn id_of_a_modal_leads_back_to_its_stack_and_starts_as_in_0_5_0() {
+        let [app, user] = [1, 2].map(AccountId::new);
+        let room = RoomId::new(3);
+        let stack = [4, 5, 6].map(Mid::new);
+        let targets = Target::modals(&stack);
+        assert_eq!(targets.len(), stack.len());
+
+        for (depth, target) in targets.into_iter().enumerate() {
+            let bytes = Ticket { user, room, target }.encode(app);
+            let opened = Ticket::decode(&bytes, app).unwrap();
+            assert_eq!(opened.target.stack().unwrap(), stack[..=depth]);
+            assert!(Ticket::decode(&bytes, user).is_none());
+
+            let modal_variant = 1_u8;
+            let released = to_bytes(&(app, user, room, modal_variant, stack[depth]));
+            assert!(bytes.starts_with(&released));
+            assert_eq!(bytes.len() == released.len(), depth == 0);
         }
     }
 }

@@ -200,8 +200,8 @@ pub(super) async fn object(
 ) -> Outcome {
     // The IDs under which the app knows the stack's modals, or else the App Home.
     let mut view_ids = Vec::new();
-    for id in stack {
-        view_ids.push(ticket.seal_for(call, Target::Modal(*id)).await?);
+    for modal in Target::modals(stack) {
+        view_ids.push(ticket.seal_for(call, modal).await?);
     }
     if view_ids.is_empty() {
         view_ids.push(ticket.seal_for(call, Target::Home).await?);
@@ -301,11 +301,7 @@ pub(super) async fn update(call: &mut Call, arguments: &Arguments) -> Outcome {
         || SlackError::new("not_found", "there is no such view, or it is older than a day");
     let ticket = Ticket::open(call, &arguments.required("view_id")?).await?;
     let ticket = ticket.filter(|ticket| !ticket.is_expired(call.now_ms())).ok_or_else(not_found)?;
-    let stack = match ticket.target {
-        Target::Modal(id) => vec![id],
-        Target::Home => Vec::new(),
-        Target::Trigger { .. } => return Err(not_found()),
-    };
+    let stack = ticket.target.stack().ok_or_else(not_found)?;
 
     let is_modal = !stack.is_empty();
     let view = View::check(call, arguments.object("view")?, is_modal).await?;
