@@ -23,7 +23,8 @@ use super::{Arguments, Client, Outcome, SlackError};
 
 /// The most replies that one call reads. Slack's pages of a thread start with the oldest reply, but
 /// stored pages start with the newest, so a call also has to read all replies that follow its page.
-const REPLIES_MAX: usize = 10_000;
+/// Reading this many stays within one second of an account's default rate limit.
+const REPLIES_MAX: usize = 40_000;
 
 /// The position in the argument `cursor`, or `None` if the call asks for the first page.
 fn parse_cursor(arguments: &Arguments) -> Result<Option<Key>, SlackError> {
@@ -160,14 +161,15 @@ pub(super) async fn replies(client: &Client, call: &mut Call, arguments: &Argume
     let is_root_deleted = root_entry.is_none();
 
     let remaining = Bounds { oldest: cursor.unwrap_or(oldest), latest };
-    let mut entries = read_replies(call, &conversation, root, remaining).await?;
+    let limit = arguments.limit(PAGE_LINES_MAX) as usize;
+    // One more reply than the page holds shows that another page follows.
+    let mut entries = read_replies(call, &conversation, root, remaining, limit + 1).await?;
     // The replies are newest first, so the root goes last before the order is reversed.
     if is_first_page && let Some(root_entry) = root_entry {
         entries.push(root_entry);
     }
     entries.reverse();
 
-    let limit = arguments.limit(PAGE_LINES_MAX) as usize;
     let has_more = entries.len() > limit;
     entries.truncate(limit);
     let mut response = page_response(client, call, &conversation, &entries, has_more).await?;
@@ -201,26 +203,56 @@ async fn find_root(
     Ok((root, root_entry))
 }
 
-/// Reads a thread's replies within the bounds, newest first. Stops early once it has
-/// [`REPLIES_MAX`].
+/// The oldest replies so far of a thread that is being read backwards.
+struct OldestReplies<T> {
+    /// At most `wanted` replies, newest first.
+    kept: Vec<T>,
+    wanted: usize,
+    read_count: usize,
+}
+
+impl<T> OldestReplies<T> {
+    const fn new(wanted: usize) -> Self {
+        Self { kept: Vec::new(), wanted, read_count: 0 }
+    }
+
+    /// Adds replies that are older than all before, newest first. Fails beyond [`REPLIES_MAX`].
+    fn add(&mut self, replies: impl Iterator<Item = T>) -> Result<(), SlackError> {
+        let kept_count = self.kept.len();
+        self.kept.extend(replies);
+        self.read_count += self.kept.len() - kept_count;
+        if self.read_count > REPLIES_MAX {
+            return Err(SlackError::invalid(format!(
+                "that range has more than {REPLIES_MAX} replies; narrow it with `oldest` or `latest`"
+            )));
+        }
+
+        let excess = self.kept.len().saturating_sub(self.wanted);
+        self.kept.drain(..excess);
+        Ok(())
+    }
+}
+
+/// Reads the `wanted` oldest replies of a thread within the bounds, and returns them newest first.
 async fn read_replies(
     call: &mut Call,
     conversation: &Conversation,
     root: MessageRef,
     Bounds { oldest, latest }: Bounds,
+    wanted: usize,
 ) -> Result<Vec<Line>, SlackError> {
-    let mut entries = Vec::new();
+    let mut replies = OldestReplies::new(wanted);
     let mut before = Some(latest);
-    while before.is_some() && entries.len() < REPLIES_MAX {
+    while before.is_some() {
         let selection = Selection::Thread { root, before, limit: PAGE_LINES_MAX };
         let stored = call.select(conversation, selection).await?;
 
         // Continue before this page's oldest reply, unless the thread or the range ends here.
         let page_start = stored.lines.first().map(Line::key);
         before = page_start.filter(|key| stored.more && *key > oldest);
-        entries.extend(stored.lines.into_iter().rev().filter(|entry| entry.key() > oldest));
+        replies.add(stored.lines.into_iter().rev().filter(|entry| entry.key() > oldest))?;
     }
-    Ok(entries)
+    Ok(replies.kept)
 }
 
 /// The message that stands in for the deleted root of a thread.
@@ -237,4 +269,26 @@ fn deleted_root(root: MessageRef) -> Value {
         "ts": ts,
         "thread_ts": ts,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn oldest_three(reply_count: usize) -> Result<Vec<usize>, SlackError> {
+        let thread: Vec<_> = (0..reply_count).collect();
+        let mut replies = OldestReplies::new(3);
+        for page in thread.rchunks(PAGE_LINES_MAX as usize) {
+            replies.add(page.iter().rev().copied())?;
+        }
+        Ok(replies.kept)
+    }
+
+    #[test]
+    fn long_thread_yields_its_oldest_replies_or_an_error() {
+        for reply_count in [3, 10_001, REPLIES_MAX] {
+            assert_eq!(oldest_three(reply_count).unwrap(), [2, 1, 0]);
+        }
+        assert_eq!(oldest_three(REPLIES_MAX + 1).unwrap_err().0.code, "invalid_arguments");
+    }
 }
