@@ -187,9 +187,7 @@ impl Content {
     /// Returns a method's response with this content's warning added, if it has one.
     pub(super) fn warn(&self, mut response: Value) -> Value {
         if let Some(reason) = &self.warning {
-            let code = "blocks_shown_as_text";
-            response["warning"] = code.into();
-            response["response_metadata"] = json!({ "warnings": [code], "messages": [reason] });
+            add_warning(&mut response, "blocks_shown_as_text", reason);
         }
         response
     }
@@ -224,6 +222,22 @@ impl Content {
             call.feature(ShowView::new(user, view)).await?;
         }
         Ok(())
+    }
+}
+
+/// Adds a warning to a method's response. As in Slack, `warning` joins several codes with commas.
+pub(super) fn add_warning(response: &mut Value, code: &str, reason: &str) {
+    let codes = match response["warning"].as_str() {
+        Some(earlier) => format!("{earlier},{code}"),
+        None => code.to_owned(),
+    };
+    response["warning"] = codes.into();
+
+    for (key, item) in [("warnings", code), ("messages", reason)] {
+        match &mut response["response_metadata"][key] {
+            Value::Array(items) => items.push(item.into()),
+            missing => *missing = json!([item]),
+        }
     }
 }
 

@@ -12,12 +12,14 @@ use serde_json::{Value, json};
 
 use super::super::call::Call;
 use super::chat::{self, Editor};
-use super::content::Content;
+use super::content::{Content, add_warning};
 use super::ids::{find_channel, find_in_thread};
 use super::{Arguments, Outcome, SlackError, objects};
 
 /// What a stream's message shows until the app has sent some text.
 const PLACEHOLDER: &str = "…";
+/// The types of chunks that a stream can show.
+const CHUNK_TYPES: [&str; 3] = ["markdown_text", "plan_update", "task_update"];
 
 /// Returns `text` followed by the Markdown that a call adds, or [`PLACEHOLDER`] if all of that is
 /// blank.
@@ -51,12 +53,23 @@ fn extend_text(mut text: String, arguments: &Arguments) -> String {
     if text.trim().is_empty() { PLACEHOLDER.into() } else { text }
 }
 
+/// Returns the response with a warning if the call has chunks that [`extend_text`] doesn't know.
+fn warn_of_unknown_chunks(mut response: Value, arguments: &Arguments) -> Value {
+    let mut chunks = arguments.0["chunks"].as_array().into_iter().flatten();
+    if chunks.any(|chunk| !CHUNK_TYPES.iter().any(|known| chunk["type"] == *known)) {
+        let reason = format!("only these types of chunks are shown: {}", CHUNK_TYPES.join(", "));
+        add_warning(&mut response, "unknown_chunks_ignored", &reason);
+    }
+    response
+}
+
 /// Handles `chat.startStream`: posts the stream's message.
 pub(super) async fn start(call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let text = extend_text(String::new(), arguments);
     let content = Content::of(call, &json!({ "markdown_text": text })).await?;
-    chat::post(call, conversation, &content, arguments).await
+    let response = chat::post(call, conversation, &content, arguments).await?;
+    Ok(warn_of_unknown_chunks(response, arguments))
 }
 
 /// Handles `chat.appendStream`, or `chat.stopStream` if `is_last` is true: adds a piece to a
@@ -93,7 +106,7 @@ pub(super) async fn append(call: &mut Call, arguments: &Arguments, is_last: bool
     response["message"] = objects::written(call, subject.message.mid, &content, arguments);
 
     // `warn` tells the app if its blocks could only be stored as text.
-    Ok(content.warn(response))
+    Ok(warn_of_unknown_chunks(content.warn(response), arguments))
 }
 
 /// Builds the JSON with which an app would post the whole message at once: `text`, followed by any
