@@ -120,11 +120,14 @@ fn status_needs_its_thread(team: &Team) {
 fn scheduled_blocks_say_what_will_be_sent(team: &Team) {
     let post_at = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() + 86_400;
     let blocks = json!([{ "type": "section", "text": { "type": "mrkdwn", "text": "Agenda" } }]);
-    for (key, expected) in [("text", "Agenda"), ("markdown_text", "Meeting")] {
+    for (key, expected, warning) in [
+        ("text", "Agenda", "blocks_shown_as_text"),
+        ("markdown_text", "Meeting", "markdown_text_conflict"),
+    ] {
         let body =
             json!({ "channel": "ops", "post_at": post_at, "blocks": blocks, key: "Meeting" });
         let scheduled = call(team, "chat.scheduleMessage", &body);
-        assert_eq!(scheduled["warning"], "blocks_shown_as_text", "{key}");
+        assert_eq!(scheduled["warning"], warning, "{key}");
 
         let list = call(team, "chat.scheduledMessages.list", &json!({}));
         assert_eq!(scheduled["message"]["text"], list["scheduled_messages"][0]["text"]);

@@ -6,6 +6,7 @@ use super::*;
 fn arguments_are_honoured_or_get_a_warning() {
     let team = Team::new();
     unknown_chunks_get_a_warning(&team);
+    markdown_text_says_what_it_displaces(&team);
 }
 
 fn call(team: &Team, method: &str, body: &Value) -> Value {
@@ -31,4 +32,30 @@ fn unknown_chunks_get_a_warning(team: &Team) {
     body["chunks"] = json!([known]);
     assert_eq!(call(team, "chat.stopStream", &body)["warning"], Value::Null);
     assert_eq!(newest(team)["text"], "aaa");
+}
+
+fn markdown_text_says_what_it_displaces(team: &Team) {
+    let blocks = json!([{ "type": "section", "text": { "type": "mrkdwn", "text": "other" } }]);
+    for (key, value) in [
+        ("text", json!("other")),
+        ("blocks", blocks.clone()),
+        ("attachments", json!([{ "text": "other" }])),
+    ] {
+        let mut body = json!({ "channel": "ops", "markdown_text": "shown", key: value });
+        for method in ["chat.postMessage", "chat.update"] {
+            let response = call(team, method, &body);
+            assert_eq!(response["warning"], "markdown_text_conflict", "{method} with {key}");
+            assert_eq!(response["message"]["text"], "shown", "{method} with {key}");
+            body["ts"] = response["ts"].clone();
+        }
+    }
+
+    // Libraries send empty values for what the app has left out.
+    for body in [
+        json!({ "channel": "ops", "markdown_text": "other", "text": "", "blocks": [] }),
+        json!({ "channel": "ops", "markdown_text": "", "blocks": blocks }),
+    ] {
+        assert_eq!(call(team, "chat.postMessage", &body)["warning"], Value::Null);
+        assert_eq!(newest(team)["text"], "other");
+    }
 }

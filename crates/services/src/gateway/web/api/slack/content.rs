@@ -47,6 +47,9 @@ pub(super) struct Content {
     pub(super) layout: Option<Layout>,
     /// Why the blocks are only stored as text, if they are.
     pub(super) warning: Option<String>,
+    /// Whether a `markdown_text` has displaced a payload. Slack refuses it beside `text` or
+    /// `blocks`, but 0.5.0 accepted that, so the app only gets a warning.
+    has_displaced_payload: bool,
 }
 
 /// The letters and digits of a text, to compare texts regardless of their markup.
@@ -81,6 +84,12 @@ fn payload_of(arguments: &Value, directory: &Directory) -> Value {
     };
     assign_ids(&mut payload);
     payload
+}
+
+/// Whether the arguments have a text, a block or an attachment.
+fn has_payload(arguments: &Value) -> bool {
+    arguments["text"].as_str().is_some_and(|text| !text.trim().is_empty())
+        || ["blocks", "attachments"].iter().any(|key| array_items(arguments, key).next().is_some())
 }
 
 /// The error for content that would take too much work to convert.
@@ -124,7 +133,8 @@ impl Content {
     fn convert(arguments: &Value, directory: &Directory) -> Result<Self, SlackError> {
         check_budget(arguments).map_err(over_budget)?;
         let payload = payload_of(arguments, directory);
-        let markdown_text = arguments["markdown_text"].as_str();
+        let markdown_text = arguments["markdown_text"].as_str().filter(|text| !text.is_empty());
+        let has_displaced_payload = markdown_text.is_some() && has_payload(arguments);
         let mut buttons = buttons_in(&payload);
         let mut text = text_or_labels(markdown_text, &payload, &buttons, directory)?;
 
@@ -153,7 +163,8 @@ impl Content {
             text = format!("[{}]", control.label);
         }
 
-        Self { text, buttons, layout, warning }.checked(has_all_buttons, used_bytes)
+        Self { text, buttons, layout, warning, has_displaced_payload }
+            .checked(has_all_buttons, used_bytes)
     }
 
     /// Returns this content if it can be sent. `has_all_buttons` is false if buttons were dropped
@@ -186,7 +197,11 @@ impl Content {
 
     /// Returns a method's response with this content's warning added, if it has one.
     pub(super) fn warn(&self, mut response: Value) -> Value {
-        if let Some(reason) = &self.warning {
+        if self.has_displaced_payload {
+            let reason = "`markdown_text` is shown in place of `text`, `blocks` and `attachments`; \
+                          to combine them, use a `markdown` block";
+            add_warning(&mut response, "markdown_text_conflict", reason);
+        } else if let Some(reason) = &self.warning {
             add_warning(&mut response, "blocks_shown_as_text", reason);
         }
         response

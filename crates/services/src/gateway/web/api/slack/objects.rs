@@ -117,7 +117,8 @@ pub(super) fn add_layout(message: &mut Value, layout: Option<&Layout>) {
 /// arguments, and not read back from the store.
 pub(super) fn written(call: &Call, mid: Mid, content: &Content, arguments: &Arguments) -> Value {
     let mut message = message_base(call.account(), mid, &ids::team_id(call));
-    message["text"] = arguments.text("text").unwrap_or_else(|| content.text.clone()).into();
+    let shown_text = arguments.text("text").filter(|_| arguments.text("markdown_text").is_none());
+    message["text"] = shown_text.unwrap_or_else(|| content.text.clone()).into();
     add_layout(&mut message, content.layout.as_ref());
     if is_bot_message(call.account(), mid) {
         message["username"] = json!(call.welcome.nick);
