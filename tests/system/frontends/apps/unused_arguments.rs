@@ -7,6 +7,7 @@ fn arguments_are_honoured_or_get_a_warning() {
     let team = Team::new();
     unknown_chunks_get_a_warning(&team);
     markdown_text_says_what_it_displaces(&team);
+    names_are_no_mentions_if_the_app_says_so(&team);
 }
 
 fn call(team: &Team, method: &str, body: &Value) -> Value {
@@ -57,5 +58,21 @@ fn markdown_text_says_what_it_displaces(team: &Team) {
     ] {
         assert_eq!(call(team, "chat.postMessage", &body)["warning"], Value::Null);
         assert_eq!(newest(team)["text"], "other");
+    }
+}
+
+fn names_are_no_mentions_if_the_app_says_so(team: &Team) {
+    let token = team.app["bot_token"].as_str().unwrap();
+    for (options, is_mention) in [
+        ("", true),
+        ("link_names=1", true),
+        ("link_names=0&parse=full", true),
+        ("link_names=0", false),
+        ("link_names=false", false),
+    ] {
+        let body = format!("channel=ops&text=@ann&{options}");
+        assert_eq!(team.call("chat.postMessage", token, &body)["ok"], true);
+        let message = newest(team);
+        assert_eq!(text(&message).starts_with("<@U"), is_mention, "{options}: {message}");
     }
 }

@@ -15,7 +15,7 @@
 //! - `arguments`, `error`, `ids`: how a call and its result are written
 //! - `chat`, `scheduled`, `streams`, `views`, `users`, `conversations`, `history`, `marks`,
 //!   `invite`, `uploads`: the methods
-//! - `content`, `objects`: messages from an app, and messages for an app
+//! - `content`, `link_names`, `objects`: messages from an app, and messages for an app
 //! - `socket`, `events`, `directory`: Socket Mode, in which an app receives events over a WebSocket
 //! - `interactions`, `actions`, `responses`, `request_url`: a user's commands, clicks and forms,
 //!   and the app's responses to them
@@ -35,6 +35,7 @@ mod history;
 mod ids;
 mod interactions;
 mod invite;
+mod link_names;
 mod links;
 mod marks;
 mod objects;

@@ -29,7 +29,7 @@ use serde_json::{Value, json};
 
 use super::super::call::Call;
 use super::super::lookup::inspect_as;
-use super::{SlackError, ids, users};
+use super::{SlackError, ids, link_names, users};
 
 /// The bytes that a message needs besides its text and its buttons.
 const OVERHEAD_BYTES: usize = 1024;
@@ -82,6 +82,11 @@ fn payload_of(arguments: &Value, directory: &Directory) -> Value {
     } else {
         pick(arguments, &["text", "mrkdwn", "blocks", "attachments"])
     };
+    if link_names::is_off(arguments)
+        && let Some(Value::String(text)) = payload.get_mut("text")
+    {
+        *text = link_names::names_as_code(text);
+    }
     assign_ids(&mut payload);
     payload
 }
