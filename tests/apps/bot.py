@@ -5,6 +5,7 @@ import re
 
 from slack_bolt import App
 from slack_bolt.adapter.socket_mode import SocketModeHandler
+from slack_sdk.webhook import WebhookClient
 
 app = App()
 
@@ -100,6 +101,11 @@ def deploy(ack, command, say, client, respond):
         return
     if command["text"] == "long":
         ack("x" * 17_000)
+        return
+    if command["text"] == "named":
+        ack()
+        answer = {"text": "under a name", "username": "robot", "response_type": "in_channel"}
+        WebhookClient(command["response_url"]).send_dict(answer)
         return
     if command["text"] == "swap":
         ack()

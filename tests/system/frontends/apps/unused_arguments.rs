@@ -8,6 +8,7 @@ fn arguments_are_honoured_or_get_a_warning() {
     unknown_chunks_get_a_warning(&team);
     markdown_text_says_what_it_displaces(&team);
     names_are_no_mentions_if_the_app_says_so(&team);
+    response_with_a_username_is_a_bot_message(&team);
 }
 
 fn call(team: &Team, method: &str, body: &Value) -> Value {
@@ -75,4 +76,18 @@ fn names_are_no_mentions_if_the_app_says_so(team: &Team) {
         let message = newest(team);
         assert_eq!(text(&message).starts_with("<@U"), is_mention, "{options}: {message}");
     }
+}
+
+fn response_with_a_username_is_a_bot_message(team: &Team) {
+    let _bot = team.start("python3", "bot.py");
+    let terminal = Terminal::start(&team.ann);
+    terminal.wait_for_text("ops");
+    terminal.send("/join ops");
+    terminal.type_text("/deploy named");
+    terminal.wait_for_text("sends to the app deploy");
+    terminal.press("Enter");
+
+    team.wait_for("under a name", 1);
+    let message = newest(team);
+    assert_eq!([&message["text"], &message["subtype"]], ["under a name", "bot_message"]);
 }
