@@ -19,6 +19,9 @@ pub struct WebhookNames {
     pub users: BTreeMap<AccountId, String>,
     /// The names of public rooms.
     pub rooms: BTreeMap<RoomId, String>,
+    /// The names of all user groups, because an ID is only a hash of the name. The caller must show
+    /// only those whose IDs the message has. Empty if the room has external members.
+    pub groups: Vec<String>,
 }
 
 impl Replica {
@@ -53,6 +56,11 @@ impl Replica {
             {
                 names.rooms.insert(room, name.to_owned());
             }
+        }
+
+        if !has_external_member {
+            let groups = state.user_group_names().unwrap_or_default();
+            names.groups = groups.into_iter().map(str::to_owned).collect();
         }
         names
     }

@@ -8,6 +8,7 @@ fn webhook_names_only_the_members_of_its_room_and_public_rooms() {
     team.cluster.user("bob").ok(&["join", "other"]);
     team.ann.ok(&["new", "payroll", "--private"]);
     team.ann.ok(&["app", "add", "deploy", "payroll"]);
+    team.ann.ok(&["user-group", "set", "on-call", "ann"]);
     let webhook = team.ann.ok(&["webhook", "create", "ops", "--name", "alerts"]).remove(0);
     team.cluster.wait_converged();
 
@@ -26,4 +27,10 @@ fn webhook_names_only_the_members_of_its_room_and_public_rooms() {
     let url = webhook["urls"][0].as_str().unwrap();
     assert_eq!(http_request("POST", url, &[], body.as_bytes()).status, 200);
     team.wait_for(&format!("@ann @{bob} #other #private-channel"), 1);
+
+    let groups = team.call("usergroups.list", token, "");
+    let on_call = groups["usergroups"][0]["id"].as_str().unwrap();
+    let body = json!({ "text": format!("<!subteam^{on_call}> <!subteam^S1|@other>") }).to_string();
+    assert_eq!(http_request("POST", url, &[], body.as_bytes()).status, 200);
+    team.wait_for("@on-call @other", 1);
 }

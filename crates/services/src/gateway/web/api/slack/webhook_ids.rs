@@ -1,4 +1,5 @@
-//! Looks up the users and rooms that a webhook's request refers to by Slack's IDs, as in `<@U123>`.
+//! Looks up the users, user groups and rooms that a webhook's request refers to by Slack's IDs, as
+//! in `<@U123>`.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +10,7 @@ use chatty_core::types::secret::Secret;
 use super::ids;
 use crate::gateway::web::WebGateway;
 
-/// The most users, and the most rooms, whose names are looked up for one request.
+/// The most IDs of each kind whose names are looked up for one request.
 const NAMES_MAX: usize = 200;
 /// The length of an ID, including the letter for its kind.
 const ID_BYTES: usize = 27;
@@ -24,7 +25,7 @@ impl WebGateway {
         let users: Vec<_> = ids_in(body, 'U').into_iter().map(AccountId::new).collect();
         let rooms: Vec<_> = ids_in(body, 'C').into_iter().map(RoomId::new).collect();
         let mut directory = Directory::default();
-        if users.is_empty() && rooms.is_empty() {
+        if users.is_empty() && rooms.is_empty() && ids_in(body, 'S').is_empty() {
             return directory;
         }
 
@@ -41,6 +42,9 @@ impl WebGateway {
         }
         for (room, name) in names.rooms {
             directory.names.insert(ids::encode('C', room.bits()), name);
+        }
+        for name in names.groups {
+            directory.names.insert(ids::group_id(&name), name);
         }
         directory
     }
