@@ -4,6 +4,7 @@ mod events;
 mod directory;
 mod forms;
 mod honest_ok;
+mod rate_limit;
 mod unused_arguments;
 mod web_api;
 mod webhook_ids;
