@@ -42,11 +42,19 @@ impl Knowledge<'_> {
 }
 
 impl Draw<'_> {
-    /// An app must not reach an external member with whom it shares no room.
+    /// An app must not reach an external member with whom it shares no room. A room from which its
+    /// responsible user was kicked doesn't count.
     pub(super) fn app_addresses_user(&mut self) {
         let known = self.knowledge();
         let state = known.state();
-        let shares_room = state.memberships(self.user).any(|room| state.is_member(room, self.me));
+        let is_kept_out = |room: RoomId| {
+            let membership =
+                known.person_behind(self.me).and_then(|user| state.membership(room, user));
+            matches!(membership, Some((_, Membership::Kicked { .. })))
+        };
+        let shares_room = state
+            .memberships(self.user)
+            .any(|room| state.is_member(room, self.me) && !is_kept_out(room));
         if known.is_external(self.user) && !shares_room {
             self.need = Need::Impossible;
         }

@@ -340,7 +340,7 @@ fn is_allowed(
         return false;
     }
     if let Some(other) = chat.state.direct_with(room, account) {
-        return chat.state.check_direct(account, other).is_ok();
+        return chat.state.check_direct(now_ms, account, other).is_ok();
     }
     chat.state.name(room).is_some() && chat.check_access(now_ms, account, room, permission).is_ok()
 }

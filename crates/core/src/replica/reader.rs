@@ -151,7 +151,7 @@ impl ReaderView<'_> {
     /// Whether the reader can post in a room or a direct conversation.
     pub fn can_post(&self, room: RoomId) -> bool {
         match self.correspondent(room) {
-            Some(other) => self.replica.chat.permit_direct(self.reader, other).is_ok(),
+            Some(other) => self.replica.chat.permit_direct(self.now_ms, self.reader, other).is_ok(),
             None => self.has_permission(room, Permission::Say),
         }
     }

@@ -85,6 +85,7 @@ impl Chat {
     /// Checks that `author` can send a direct message to `recipient`.
     pub(crate) fn permit_direct(
         &self,
+        now_ms: u64,
         author: AccountId,
         recipient: AccountId,
     ) -> Result<Writable, Refusal> {
@@ -95,7 +96,7 @@ impl Chat {
                 text!("recipient-deleted", "that account was deleted"),
             ));
         }
-        self.state.check_direct(author, recipient)?;
+        self.state.check_direct(now_ms, author, recipient)?;
         Ok(Writable { room: RoomId::direct(author, recipient), recipient: Some(recipient) })
     }
 

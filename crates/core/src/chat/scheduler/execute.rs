@@ -208,7 +208,7 @@ pub(crate) fn check_author(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> R
 fn permitted_destination(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> Option<Writable> {
     let Identity { room, account, .. } = plan.message;
     let permit = match plan.content.to {
-        Some(recipient) => chat.permit_direct(account, recipient).ok(),
+        Some(recipient) => chat.permit_direct(now_ms, account, recipient).ok(),
         // Only a room that has a name can be posted to.
         None => chat.state.name(room).and_then(|_| chat.permit_posting(now_ms, account, room).ok()),
     };

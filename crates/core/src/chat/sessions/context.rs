@@ -197,7 +197,7 @@ impl RequestContext<'_> {
     /// Checks that the requester may send direct messages to a user. Returns the proof of that,
     /// which names their conversation.
     pub(crate) fn permit_direct(&self, recipient: AccountId) -> Result<Writable, Refusal> {
-        self.chat.permit_direct(self.account(), recipient)
+        self.chat.permit_direct(self.clock_ms(), self.account(), recipient)
     }
 
     /// Whether the requesting session has a room open.

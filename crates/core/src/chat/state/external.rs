@@ -16,6 +16,7 @@ use super::members::has_unused_admission;
 use super::{Refusal, ReplicatedState};
 use crate::bugs::bug;
 
+use crate::chat::access::is_app_kept_out;
 use crate::chat::registers::{self, EXTERNAL};
 use crate::store::register::RegisterKey;
 use crate::text;
@@ -68,10 +69,18 @@ impl ReplicatedState {
     /// Whether two users can exchange messages outside rooms. If either is an external member, they
     /// must share a room. A group conversation doesn't count as one, because nobody can be removed
     /// from it. Nor does an imported conversation.
-    pub(crate) fn can_converse(&self, one: AccountId, other: AccountId) -> bool {
+    /// Of the other rooms, only those count that `counts` accepts.
+    fn can_converse(
+        &self,
+        one: AccountId,
+        other: AccountId,
+        counts: impl Fn(RoomId) -> bool,
+    ) -> bool {
         one == other
             || !(self.is_external(one) || self.is_external(other))
-            || self.shared_rooms(one, other).any(|room| !is_group_direct(self, room))
+            || self
+                .shared_rooms(one, other)
+                .any(|room| !is_group_direct(self, room) && counts(room))
     }
 
     /// Whether an external member may no longer read a conversation, because they share no room
@@ -94,7 +103,7 @@ impl ReplicatedState {
             && self
                 .members(room)
                 .chain(self.unclaimed_members(room))
-                .any(|other| !self.can_converse(account, other))
+                .any(|other| !self.can_converse(account, other, |_| true))
     }
 
     /// A room's imported identities that no account has taken over yet. Whoever does so can read
@@ -141,23 +150,33 @@ impl ReplicatedState {
 
     /// Checks that `from` can send direct messages to `to`. A user who is hidden from the sender is
     /// reported as nonexistent.
-    pub(crate) fn check_direct(&self, from: AccountId, to: AccountId) -> Result<(), Refusal> {
+    pub(crate) fn check_direct(
+        &self,
+        now_ms: u64,
+        from: AccountId,
+        to: AccountId,
+    ) -> Result<(), Refusal> {
         if self.hides_user(from, to) {
             return Err((
                 ErrorReason::NoSuchPerson,
                 text!("no-such-account", "there is no such account"),
             ));
         }
-        self.check_can_converse(from, to)
+        self.check_can_converse(now_ms, from, to)
     }
 
-    /// Refuses unless [`Self::can_converse`] holds for the two users.
+    /// Refuses unless [`Self::can_converse`] holds for the two users. An app doesn't share a room
+    /// that it is kept out of, although it is still a member.
     pub(crate) fn check_can_converse(
         &self,
+        now_ms: u64,
         one: AccountId,
         other: AccountId,
     ) -> Result<(), Refusal> {
-        if self.can_converse(one, other) {
+        let admits_both = |room: RoomId| {
+            !is_app_kept_out(self, now_ms, one, room) && !is_app_kept_out(self, now_ms, other, room)
+        };
+        if self.can_converse(one, other, admits_both) {
             return Ok(());
         }
         Err((ErrorReason::Forbidden, needs_shared_room()))

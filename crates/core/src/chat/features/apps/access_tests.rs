@@ -12,7 +12,7 @@ use crate::chat::features::room::modes::{MaskList, RoomMode, SetRoomMode};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Kick, ListRooms};
 use crate::chat::tests::cluster::{Cluster, User, updates_of};
-use crate::chat::tests::world::room;
+use crate::chat::tests::world::{account, room};
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::layout::{Block, Control, ControlKind, Layout, Part};
@@ -219,4 +219,32 @@ fn user_group_refuses_an_app() {
     let members = Some(vec![UserRef::Account(app.account)]);
     let response = cluster.submit(&olga, &SetUserGroup::new("crew".into(), members, None));
     assert!(response.contains("choose a person's account"), "{response}");
+}
+
+#[test]
+fn app_shares_no_room_with_an_external_member_while_it_is_kept_out() {
+    let (mut cluster, [olga, ada, bob, app]) = with_app();
+    let xan = cluster.guest(0, "xan");
+    add(&mut cluster, &bob, &ada);
+    add(&mut cluster, &bob, &xan);
+    cluster.make_external(&olga, &xan, None);
+
+    // Whether a direct message from the app is stored, and whether one to the app is.
+    let exchange = |cluster: &mut Cluster, occasion: &str| {
+        [(&app, &xan, "from"), (&xan, &app, "to")].map(|(sender, recipient, direction)| {
+            let text = format!("{direction} the app, {occasion}");
+            cluster.send(sender, &account(recipient.account), &text);
+            cluster.is_stored(&text)
+        })
+    };
+    assert_eq!(exchange(&mut cluster, "at first"), [true; 2]);
+
+    kick_ada(&mut cluster, &bob, "den");
+    assert_eq!(exchange(&mut cluster, "after the kick"), [false; 2]);
+
+    add(&mut cluster, &bob, &ada);
+    assert_eq!(exchange(&mut cluster, "after the return"), [true; 2]);
+
+    cluster.succeeds(&bob, &ban(den(), &ada, 60_000));
+    assert_eq!(exchange(&mut cluster, "during the ban"), [false; 2]);
 }

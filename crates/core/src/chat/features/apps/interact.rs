@@ -125,7 +125,7 @@ pub(super) fn require_can_post(
 ) -> Result<(), Refusal> {
     // An external member can only use an app that they could write to.
     if context.state().is_external(context.account()) {
-        context.state().check_direct(context.account(), app)?;
+        context.state().check_direct(context.clock_ms(), context.account(), app)?;
     }
 
     // The conversation with the app needs no check, and doesn't exist before its first message.
@@ -319,7 +319,7 @@ pub(super) fn require_may_address(
     context: &RequestContext<'_>,
     user: AccountId,
 ) -> Result<(), Refusal> {
-    context.state().check_can_converse(context.account(), user)
+    context.state().check_can_converse(context.clock_ms(), context.account(), user)
 }
 
 /// The app that made a button, and the room in which the button appears.

@@ -116,7 +116,7 @@ fn check_members(
     // Each pair is checked once. An external member can only write to users who share a room.
     for one in members {
         for other in members.range(one..) {
-            state.check_can_converse(*one, *other)?;
+            state.check_can_converse(context.clock_ms(), *one, *other)?;
         }
     }
     Ok(())

@@ -136,7 +136,7 @@ impl RequestContext<'_> {
     ) -> Result<(), Refusal> {
         match self.state().direct_with(room, self.account()) {
             Some(_) if matches!(permission, Permission::Read | Permission::Download) => Ok(()),
-            Some(peer) => self.state().check_direct(self.account(), peer),
+            Some(peer) => self.state().check_direct(self.clock_ms(), self.account(), peer),
             None => self.authorize(room, permission),
         }
     }

@@ -380,7 +380,8 @@ impl Chat {
         let refused = |(code, reason): Refusal| refusal(send.request, code, reason);
         let author = self.sessions.account(id);
         if let Body::Direct(direct) = body {
-            return self.permit_direct(author, direct.to).map_err(refused);
+            let now_ms = node.clock.client_time_ms(now);
+            return self.permit_direct(now_ms, author, direct.to).map_err(refused);
         }
 
         let Target::Room(room_ref) = &send.to else {
