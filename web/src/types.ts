@@ -1547,6 +1547,8 @@ room: string | null,
 reports: Array<ReportSummary>,
 /** Its file, or that of the message that it forwards, if its reports keep one. */
 file: FileSummary | null,
+/** Whether there was such a file, but its reports had no space to keep it. */
+is_file_left_out: boolean,
 /** Whether it is known to be deleted. */
 is_deleted: boolean,
 /** Whether the user can go to it. */

@@ -313,6 +313,7 @@ impl Reports {
                 room: context.room_name.clone(),
                 reports: vec![summary],
                 file: details.and_then(render_file),
+                is_file_left_out: details.is_some_and(|details| details.is_file_left_out),
                 is_deleted,
                 can_open: context.can_read && !is_deleted,
                 can_delete: context.can_delete && !is_deleted,

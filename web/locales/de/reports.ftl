@@ -13,6 +13,7 @@ report-sent = Deine Meldung wurde gesendet.
 report-done = Fertig
 report-heading = Gemeldete Nachricht (Absender: { $author })
 report-private-place = Eine private Unterhaltung
+report-file-left-out = Die Meldung enthält nur den Namen der Datei, weil für weitere gemeldete Dateien kein Platz war. Sobald ihre Nachricht gelöscht ist, ist auch die Datei weg.
 report-deleted = gelöscht
 report-by = Gemeldet von { $reporter }
 report-open = Nachricht anzeigen

@@ -13,6 +13,7 @@ report-sent = Your report was sent.
 report-done = Done
 report-heading = Reported message from { $author }
 report-private-place = A private conversation
+report-file-left-out = The report has only the file's name, because there was no space for more reported files. Once its message is deleted, the file is gone.
 report-deleted = deleted
 report-by = Reported by { $reporter }
 report-open = Show message

@@ -13,6 +13,7 @@ report-sent = Se ha enviado tu denuncia.
 report-done = Listo
 report-heading = Mensaje denunciado de { $author }
 report-private-place = Una conversación privada
+report-file-left-out = La denuncia solo tiene el nombre del archivo, porque no había espacio para más archivos denunciados. Una vez eliminado su mensaje, el archivo se pierde.
 report-deleted = eliminado
 report-by = Denunciado por { $reporter }
 report-open = Mostrar mensaje

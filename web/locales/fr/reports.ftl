@@ -13,6 +13,7 @@ report-sent = Votre signalement a été envoyé.
 report-done = Terminé
 report-heading = Message signalé de { $author }
 report-private-place = Une conversation privée
+report-file-left-out = Le signalement ne contient que le nom du fichier, faute de place pour d’autres fichiers signalés. Une fois son message supprimé, le fichier est perdu.
 report-deleted = supprimé
 report-by = Signalé par { $reporter }
 report-open = Afficher le message

@@ -13,6 +13,7 @@ report-sent = 報告を送信しました。
 report-done = 完了
 report-heading = 報告された{ $author }さんのメッセージ
 report-private-place = 非公開の会話
+report-file-left-out = 報告されたファイルを保存する空き容量がなかったため、この報告にはファイル名のみが含まれます。メッセージが削除されると、ファイルは失われます。
 report-deleted = 削除済み
 report-by = 報告者：{ $reporter }
 report-open = メッセージを表示

@@ -55,6 +55,8 @@ pub struct ReportedMessage {
     pub reports: Vec<ReportSummary>,
     /// Its file, or that of the message that it forwards, if its reports keep one.
     pub file: Option<FileSummary>,
+    /// Whether there was such a file, but its reports had no space to keep it.
+    pub is_file_left_out: bool,
     /// Whether it is known to be deleted.
     pub is_deleted: bool,
     /// Whether the user can go to it.

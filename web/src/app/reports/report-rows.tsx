@@ -69,6 +69,7 @@ function ReportRow({ item, now }: { item: ReportedMessage; now: number }): JSX.E
         </Fragment>
       ))}
       {item.file && <ReportedFile file={item.file} />}
+      {item.is_file_left_out && <p class="warning">{t("report-file-left-out")}</p>}
       {item.is_returned && (
         <p class="warning">
           {t("report-returned")} {t(item.can_pass_on ? "report-pass-on-hint" : "report-to-nobody")}

@@ -62,6 +62,8 @@ pub(crate) struct Filing {
     /// The file that servers keep while the report is open, and the message that it belongs to:
     /// the reported one, or the one that it forwards.
     pub(crate) file: Option<(Identity, Attachment)>,
+    /// Whether there was such a file, but no space to keep it.
+    pub(crate) is_file_left_out: bool,
 }
 
 /// A report that has not been closed. `reporter` and `subkey` identify its register.

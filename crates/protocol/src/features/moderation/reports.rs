@@ -182,7 +182,7 @@ pub struct PassOnReport {
 }
 
 /// Says what else is known about a reported message. One of these precedes [`Reports`] for each
-/// message in it that was deleted, or whose reports keep a file.
+/// message in it that was deleted, or that has a file.
 #[update(170)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -194,4 +194,6 @@ pub struct ReportDetails {
     /// The file of the message, or of the message that it forwards, with a ticket to download it.
     /// The ticket works for 12 hours, unless the report leaves the user's queue earlier.
     pub file: Option<(Attachment, String)>,
+    /// Whether there was such a file, but the reports had no space to keep it.
+    pub is_file_left_out: bool,
 }

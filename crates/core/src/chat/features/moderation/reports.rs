@@ -183,9 +183,11 @@ impl FeatureHandler for ReportMessage {
         let state = context.state();
         let now_ms = context.clock_ms();
         let reporter = context.account();
+        let has_file = copy.file.is_some();
         let file =
             copy.file.filter(|(message, file)| files::has_space_for(state, now_ms, *message, file));
         let filing = Filing {
+            is_file_left_out: has_file && file.is_none(),
             file,
             at_ms: now_ms,
             includes_moderators: self.recipients != Recipients::Administrators,
@@ -329,6 +331,19 @@ fn kept_file(
     Some((file, ticket.seal(context.token_key())))
 }
 
+/// Whether one of a queue's reports about a message had no space for its file.
+fn was_file_left_out(
+    context: &RequestContext<'_>,
+    queue: &[OpenReport],
+    message: Identity,
+) -> bool {
+    queue
+        .iter()
+        .filter(|report| message_of(report) == message)
+        .filter_map(|report| context.state().filing(report))
+        .any(|filing| filing.is_file_left_out)
+}
+
 impl FeatureHandler for ListReports {
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
     const COST: u64 = cost::READ;
@@ -356,8 +371,10 @@ impl FeatureHandler for ListReports {
         for message in messages {
             let file = kept_file(context, &queue, message);
             let is_deleted = deleted.contains(&message);
-            if is_deleted || file.is_some() {
-                context.answer(ReportDetails::new(message, is_deleted, file).to_item());
+            let is_file_left_out = file.is_none() && was_file_left_out(context, &queue, message);
+            if is_deleted || file.is_some() || is_file_left_out {
+                let details = ReportDetails::new(message, is_deleted, file, is_file_left_out);
+                context.answer(details.to_item());
             }
         }
         let reports = Reports::new(page);
