@@ -1,6 +1,7 @@
 //! Uploads and downloads over HTTP, on real servers.
 
 mod chromium;
+mod reports;
 pub mod support;
 
 use std::fs;

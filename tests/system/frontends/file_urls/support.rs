@@ -6,6 +6,7 @@ use chatty_client::driver::{Driver, Sockets};
 use chatty_client::identity::IdentityFile;
 use chatty_client::{Cluster, Level, MessageId, MessageRef, Target, Ticket};
 use chatty_core::chat::features::Feature;
+use chatty_core::chat::features::moderation::reports::{ListReports, ReportDetails};
 use chatty_core::chat::features::timeline::files::{FileTickets, GetFileTickets};
 use chatty_core::client::{ClientEvent, Config};
 use chatty_core::types::file::{Attachment, PIECE_BYTES, PieceHashes, Thumbnail};
@@ -107,6 +108,19 @@ impl<'a> User<'a> {
             let tickets = driver.take_told::<FileTickets>().pop()?;
             Some(format!("/files/{}", tickets.files[0].ticket))
         })
+    }
+
+    /// The path at which this user gets the file that a report in their queue keeps, if one does.
+    pub fn reported_path(&self) -> Option<String> {
+        let details = self.session(|driver, event| {
+            if matches!(event, ClientEvent::Attached(_)) {
+                driver.ask(Ticket(1), &ListReports::default());
+            }
+            let is_answered = matches!(event, ClientEvent::Answered { .. });
+            is_answered.then(|| driver.take_told::<ReportDetails>())
+        });
+        let (_, ticket) = details.into_iter().find_map(|details| details.file)?;
+        Some(format!("/files/{ticket}"))
     }
 
     /// Uploads a file to `s1` until it is replicated. Returns its message and this user's path.
