@@ -243,6 +243,8 @@ pub(super) struct Model {
     pub(super) addresses: BTreeMap<String, Address>,
     pub(super) email_links: EmailLinks,
     pub(super) tickets: Vec<(FileTicket, Holder)>,
+    /// The tickets that came with a queue of reports.
+    pub(super) report_tickets: Vec<(FileTicket, Holder)>,
     /// The subscribers, by endpoint.
     pub(super) subscriptions: BTreeMap<String, Holder>,
     pub(super) canaries: BTreeMap<usize, Canary>,

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use chatty_core::chat::features::moderation::reports::{
-    ListReports, Recipients, ReportReturned, Reports,
+    ListReports, Recipients, ReportDetails, ReportReturned, Reports,
 };
 use chatty_core::event::Identity;
 use chatty_core::id::AccountId;
 use chatty_core::id::RoomId;
+use chatty_core::types::file_ticket::FileTicket;
 
 use super::cluster::{Reply, Session};
 use super::draw::Draw;
@@ -153,7 +154,39 @@ impl Explorer {
                 );
             }
         }
+
+        let key = &self.cluster.servers.configs[0].token_key;
+        let tickets = reply.updates::<ReportDetails>().filter_map(|details| {
+            let (_, sealed) = details.file?;
+            Some((FileTicket::open(&sealed, key)?, reader.clone()))
+        });
+        self.model.report_tickets.extend(tickets);
+
         reports.into_iter().map(|report| report.message).collect()
+    }
+
+    /// Tries every ticket as one for a reported file. One may only work with a valid credential, and for the
+    /// reporter or a recipient of an open report.
+    pub(super) fn judge_report_tickets(&self, server: usize) -> Vec<(Rule, String)> {
+        let now = self.cluster.servers.now;
+        let known = self.knowledge(server);
+        let replica = self.cluster.replica(server);
+
+        let mut found = Vec::new();
+        for (ticket, holder) in self.model.report_tickets.iter().chain(&self.model.tickets) {
+            if replica.reported_file(now, ticket).is_none() {
+                continue;
+            }
+            found.extend(known.objection(holder, "a reported file is served for"));
+
+            // The model doesn't know what a message forwards, so any report could keep the file.
+            let has_report = !known.reports_by(holder.account).is_empty()
+                || known.open_reports().any(|report| known.may_receive(holder, report));
+            if !has_report {
+                found.push((Rule::Privacy, "a reported file is served without a report".into()));
+            }
+        }
+        found
     }
 
     /// A user's open report must be with someone else who can read it, or back with them.

@@ -647,6 +647,8 @@ impl Explorer {
             }
         }
 
+        found.extend(self.judge_report_tickets(server));
+
         for (id, link) in &self.model.links {
             if matches!(replica.preview_link(now, &link.secret), LinkPreview::Valid { .. }) {
                 // Setting a first password doesn't end a guest's invitations.
