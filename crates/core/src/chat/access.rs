@@ -29,6 +29,7 @@
 mod account_state;
 mod apps;
 mod denied;
+pub(crate) mod direct;
 mod grants;
 mod modes;
 pub(crate) mod reports;

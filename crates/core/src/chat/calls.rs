@@ -32,6 +32,7 @@ pub use plan::MediaUse;
 use routes::{Announcement, Participant, Route, Seat, Table};
 
 use crate::chat::Chat;
+use crate::chat::access::direct::check_direct;
 use crate::chat::access::{Permission, is_removed};
 use crate::node::Node;
 use crate::node::settings::ClusterSettings;
@@ -340,7 +341,7 @@ fn is_allowed(
         return false;
     }
     if let Some(other) = chat.state.direct_with(room, account) {
-        return chat.state.check_direct(now_ms, account, other).is_ok();
+        return check_direct(&chat.state, now_ms, account, other).is_ok();
     }
     chat.state.name(room).is_some() && chat.check_access(now_ms, account, room, permission).is_ok()
 }

@@ -9,6 +9,7 @@
 
 use crate::bugs::bug;
 use crate::chat::Chat;
+use crate::chat::access::direct::check_direct;
 use crate::chat::access::{Denied, Permission, Scope};
 use crate::chat::features::room::webhooks::StoredWebhook;
 use crate::chat::sessions::context::RequestContext;
@@ -96,7 +97,7 @@ impl Chat {
                 text!("recipient-deleted", "that account was deleted"),
             ));
         }
-        self.state.check_direct(now_ms, author, recipient)?;
+        check_direct(&self.state, now_ms, author, recipient)?;
         Ok(Writable { room: RoomId::direct(author, recipient), recipient: Some(recipient) })
     }
 

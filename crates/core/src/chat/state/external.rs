@@ -11,17 +11,15 @@
 use chatty_protocol::features::admin::external::External;
 use chatty_protocol::features::fixed_texts::needs_shared_room;
 
+use super::ReplicatedState;
 use super::imported_direct::{is_group_direct, peer};
 use super::members::has_unused_admission;
-use super::{Refusal, ReplicatedState};
 use crate::bugs::bug;
 
-use crate::chat::access::is_app_kept_out;
 use crate::chat::registers::{self, EXTERNAL};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::ErrorReason;
 
 impl ReplicatedState {
     /// The terms of an external member, such as when their access ends. Returns `None` if the user
@@ -70,7 +68,7 @@ impl ReplicatedState {
     /// must share a room. A group conversation doesn't count as one, because nobody can be removed
     /// from it. Nor does an imported conversation.
     /// Of the other rooms, only those count that `counts` accepts.
-    fn can_converse(
+    pub(crate) fn can_converse(
         &self,
         one: AccountId,
         other: AccountId,
@@ -146,39 +144,5 @@ impl ReplicatedState {
     /// The holder of a nickname, unless they are hidden from the viewer.
     pub(crate) fn account_for(&self, viewer: AccountId, nick: &str) -> Option<AccountId> {
         self.account(nick).filter(|user| !self.hides_user(viewer, *user))
-    }
-
-    /// Checks that `from` can send direct messages to `to`. A user who is hidden from the sender is
-    /// reported as nonexistent.
-    pub(crate) fn check_direct(
-        &self,
-        now_ms: u64,
-        from: AccountId,
-        to: AccountId,
-    ) -> Result<(), Refusal> {
-        if self.hides_user(from, to) {
-            return Err((
-                ErrorReason::NoSuchPerson,
-                text!("no-such-account", "there is no such account"),
-            ));
-        }
-        self.check_can_converse(now_ms, from, to)
-    }
-
-    /// Refuses unless [`Self::can_converse`] holds for the two users. An app doesn't share a room
-    /// that it is kept out of, although it is still a member.
-    pub(crate) fn check_can_converse(
-        &self,
-        now_ms: u64,
-        one: AccountId,
-        other: AccountId,
-    ) -> Result<(), Refusal> {
-        let admits_both = |room: RoomId| {
-            !is_app_kept_out(self, now_ms, one, room) && !is_app_kept_out(self, now_ms, other, room)
-        };
-        if self.can_converse(one, other, admits_both) {
-            return Ok(());
-        }
-        Err((ErrorReason::Forbidden, needs_shared_room()))
     }
 }

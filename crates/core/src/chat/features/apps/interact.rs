@@ -20,6 +20,7 @@ use super::own::check_buttons;
 use super::*;
 use crate::bugs::bug;
 use crate::chat::Chat;
+use crate::chat::access::direct::{check_can_converse, check_direct};
 use crate::chat::access::{Permission, Scope, check_active};
 use crate::chat::features::account::api_tokens;
 use crate::chat::features::account::settings::ignores;
@@ -125,7 +126,7 @@ pub(super) fn require_can_post(
 ) -> Result<(), Refusal> {
     // An external member can only use an app that they could write to.
     if context.state().is_external(context.account()) {
-        context.state().check_direct(context.clock_ms(), context.account(), app)?;
+        check_direct(context.state(), context.clock_ms(), context.account(), app)?;
     }
 
     // The conversation with the app needs no check, and doesn't exist before its first message.
@@ -319,7 +320,7 @@ pub(super) fn require_may_address(
     context: &RequestContext<'_>,
     user: AccountId,
 ) -> Result<(), Refusal> {
-    context.state().check_can_converse(context.clock_ms(), context.account(), user)
+    check_can_converse(context.state(), context.clock_ms(), context.account(), user)
 }
 
 /// The app that made a button, and the room in which the button appears.

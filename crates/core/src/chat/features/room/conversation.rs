@@ -15,6 +15,7 @@ pub use chatty_protocol::features::room::group::OpenGroupConversation;
 
 use super::group::{CreateGroup, GROUP_MAX, name_of, user_unavailable};
 use crate::bugs::bug;
+use crate::chat::access::direct::check_can_converse;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::{self, CONVERSATION};
@@ -116,7 +117,7 @@ fn check_members(
     // Each pair is checked once. An external member can only write to users who share a room.
     for one in members {
         for other in members.range(one..) {
-            state.check_can_converse(context.clock_ms(), *one, *other)?;
+            check_can_converse(state, context.clock_ms(), *one, *other)?;
         }
     }
     Ok(())

@@ -14,6 +14,7 @@ use super::format;
 use super::mentions::mentioned_users;
 use crate::bugs::bug;
 use crate::chat::access::Permission;
+use crate::chat::access::direct::check_direct;
 use crate::chat::author::Author;
 use crate::chat::message_lookup::MessageLookup;
 use crate::chat::registers::ANNOTATION;
@@ -136,7 +137,7 @@ impl RequestContext<'_> {
     ) -> Result<(), Refusal> {
         match self.state().direct_with(room, self.account()) {
             Some(_) if matches!(permission, Permission::Read | Permission::Download) => Ok(()),
-            Some(peer) => self.state().check_direct(self.clock_ms(), self.account(), peer),
+            Some(peer) => check_direct(self.state(), self.clock_ms(), self.account(), peer),
             None => self.authorize(room, permission),
         }
     }
