@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::chat::features::admin::administrators::SetAdministrator;
 use crate::chat::features::admin::audit::{AuditPage, ReadAuditLog};
+use crate::chat::features::admin::cluster_settings::SetClusterSetting;
 use crate::chat::features::admin::suspend::Term;
 use crate::chat::features::admin::tests::administrators::{ban, suspend, team};
 use crate::chat::features::moderation::admit::AdmitUser;
@@ -569,4 +570,24 @@ fn report_has_the_message_as_it_was_when_the_reporter_started() {
         cluster.succeeds(&dee, &report(message, Moderators, "unkind"));
         assert_eq!(cluster.queue(&bob)[0].text, "rude words");
     }
+}
+
+#[test]
+fn recipients_are_told_that_there_was_no_space_for_a_file() {
+    let (mut cluster, [olga, ada, _, cid, dee]) = school();
+    for key in ["limits.file_size", "limits.account_files_size"] {
+        cluster.succeeds(&olga, &SetClusterSetting::new(key.into(), Some("7GB".into()), true));
+    }
+    let file = Attachment::new("rude.mp4", 6_000_000_000, b"rude", &PieceHashes::of(b"rude"));
+    cluster.request(&cid, |request, mid| {
+        let text = file.text_with("");
+        let send = Send { request, to: room("den"), mid, text, level: Level::Stored };
+        SendFile::request(send, None, file.clone())
+    });
+    let message = cluster.newest_message_of(&cid);
+    cluster.succeeds(&dee, &report(message, Administrators, "unkind"));
+
+    cluster.succeeds(&ada, &ListReports::default());
+    let details = cluster.update::<ReportDetails>();
+    assert!(details.is_file_left_out && details.file.is_none());
 }
