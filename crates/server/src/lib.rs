@@ -15,6 +15,7 @@
 pub mod commands;
 mod cluster;
 mod import;
+mod process;
 mod up;
 pub mod run;
 

@@ -12,7 +12,6 @@
 //! - `location`: choosing the folder and checking the ports
 //! - `members`: adding and removing servers
 //! - `server`: starting one server unless it is running
-//! - `process`: finding and signalling a server's process
 //! - `status`: asking the servers whether they are ready
 //! - `output`: what `up` prints
 
@@ -20,7 +19,6 @@ mod status;
 mod error;
 mod location;
 pub(crate) mod members;
-mod process;
 mod server;
 mod output;
 
@@ -37,8 +35,8 @@ use chatty_services::init::{self, Cluster, ClusterSpec, Layout, PORT, SERVERS, S
 use chatty_services::system::console::{print_err, print_out, warn_of_quick_build};
 use rustix::process::Signal;
 
+use crate::process::Process;
 pub use error::UpError;
-use process::Process;
 use server::Server;
 use status::ServerStatus;
 
@@ -54,12 +52,10 @@ const IRC_PORT_STEP: u16 = 10;
 /// How long to sleep between two checks of something that is being waited for.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Whether a signal or a debugger has stopped the server with this configuration file and data
-/// folder.
-pub(crate) fn is_paused(config_file: &Path, data: &Path) -> bool {
-    // Under `serve`, the command line doesn't name the configuration file.
-    Process::find(config_file).is_some_and(Process::is_paused)
-        || Process::find_paused_with(&data.join("lock")).is_some()
+/// Sends a signal to the process of the server `name`.
+fn signal(name: &str, process: Process, signal: Signal) -> Result<(), UpError> {
+    let failure = |source| UpError::Signal { name: name.to_owned(), pid: process.id(), source };
+    process.signal(signal).map_err(failure)
 }
 
 /// Creates the cluster on first use, starts any stopped servers, waits until all are linked, and
@@ -335,15 +331,15 @@ fn no_cluster_message(dir: &Path, server_folders: &[PathBuf]) -> String {
 /// name and its process.
 fn stop_processes(running: &[(String, Process)]) -> Result<(), UpError> {
     for (name, process) in running {
-        process.signal(name, Signal::TERM)?;
+        signal(name, *process, Signal::TERM)?;
         // A paused process only handles the signal once it continues.
-        process.signal(name, Signal::CONT)?;
+        signal(name, *process, Signal::CONT)?;
     }
 
     for (name, process) in running {
         if !process.wait_for_exit(STOP_LIMIT) {
             print_err(format!("{name} did not stop in {} s: killing it", STOP_LIMIT.as_secs()));
-            process.signal(name, Signal::KILL)?;
+            signal(name, *process, Signal::KILL)?;
             if !process.wait_for_exit(STOP_LIMIT) {
                 return Err(UpError::DidNotExit { name: name.clone(), pid: process.id() });
             }

@@ -31,12 +31,12 @@ use chatty_services::init::{self, Adoption, Cluster, Layout, ServerLayout};
 use chatty_services::system::console::{print_err, print_out};
 use rustix::process::Signal;
 
-use super::process::Process;
 use super::server::{adopt_stopped, lock_folder, lock_server};
 use super::{STOP_LIMIT, UpError, location, start_and_wait, status};
 use crate::cluster::adopt::{self, Adopt};
 use crate::cluster::refound::Refounding;
 use crate::cluster::{Outcome, join, members};
+use crate::process::Process;
 
 /// Adds a server, and waits until it has caught up.
 pub(crate) fn add(dir: Option<&Path>) -> Outcome {
@@ -85,8 +85,8 @@ pub(crate) fn remove(dir: Option<&Path>, name: &ServerName) -> Outcome {
     // Stop the server if it still runs. A paused server has not heard of its removal, and `down`
     // stops only the listed servers.
     if let Some(process) = Process::find(&cluster.layout.server(name).config()) {
-        process.signal(name.as_str(), Signal::TERM)?;
-        process.signal(name.as_str(), Signal::CONT)?;
+        super::signal(name.as_str(), process, Signal::TERM)?;
+        super::signal(name.as_str(), process, Signal::CONT)?;
         process.wait_for_exit(STOP_LIMIT);
     }
     Ok(())

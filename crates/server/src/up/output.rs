@@ -10,8 +10,8 @@ use chatty_services::control::{self, ControlError};
 use chatty_services::init::{Cluster, quoted};
 use chatty_services::system::console::print_err;
 
-use super::process::Process;
 use super::status::ServerStatus;
+use crate::process::Process;
 
 /// The timeout for connecting to a local web app.
 const CONNECT_LIMIT: Duration = Duration::from_secs(1);

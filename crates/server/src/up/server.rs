@@ -29,9 +29,9 @@ use chatty_services::runtime::crash_loop::{self, WaitingProcess};
 use chatty_services::system::console::print_err;
 use rustix::process::Signal;
 
-use super::process::Process;
 use super::{POLL_INTERVAL, STOP_LIMIT, UpError, location};
 use crate::cluster::Outcome;
+use crate::process::Process;
 
 /// The name of the file in a server's folder that gets the server's output.
 pub(super) const LOG_FILE: &str = "log";
@@ -142,7 +142,7 @@ fn find_or_start(layout: &Layout, name: &ServerName) -> Result<State, UpError> {
     let config_file = server_layout.config();
     if let Some(process) = Process::find(&config_file) {
         if process.is_paused() {
-            process.signal(name.as_str(), Signal::CONT)?;
+            super::signal(name.as_str(), process, Signal::CONT)?;
             print_err(format!("{name} was paused: resuming it"));
         }
         if let Ok(config) = config::load(&config_file)

@@ -1,4 +1,4 @@
-//! Finds, watches and signals the process of a server, for `chatty-server up` and `down`.
+//! Finds, watches and signals the process of a server.
 //!
 //! A server runs as `chatty-server run --config FILE`, so its process is found by searching Linux's
 //! `/proc` for a command line with that file. A PID file would be stale after a crash, and would
@@ -13,7 +13,8 @@ use std::time::{Duration, Instant};
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::{POLL_INTERVAL, UpError};
+/// How often to check whether a process has exited.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 // The letters by which `/proc/PID/stat` gives a process's state.
 const STOPPED: char = 'T';
@@ -23,7 +24,7 @@ const DEAD: char = 'X';
 
 /// A process. Its start time distinguishes it from a later one with the same ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Process {
+pub(crate) struct Process {
     pid: Pid,
     /// In clock ticks since boot.
     start_time: u64,
@@ -31,12 +32,12 @@ pub(super) struct Process {
 
 impl Process {
     /// Finds the server that runs with this configuration file.
-    pub(super) fn find(config: &Path) -> Option<Self> {
+    pub(crate) fn find(config: &Path) -> Option<Self> {
         Self::find_by(|pid| runs_with_config(pid, config))
     }
 
     /// Finds a paused process that has this file open.
-    pub(super) fn find_paused_with(file: &Path) -> Option<Self> {
+    pub(crate) fn find_paused_with(file: &Path) -> Option<Self> {
         let file = file.canonicalize().ok()?;
         Self::find_by(|pid| is_paused(pid) && has_open(pid, &file))
     }
@@ -50,18 +51,18 @@ impl Process {
     }
 
     /// The process ID.
-    pub(super) fn id(self) -> i32 {
+    pub(crate) fn id(self) -> i32 {
         self.pid.as_raw_pid()
     }
 
     /// Whether a signal or a debugger has stopped the process.
-    pub(super) fn is_paused(self) -> bool {
+    pub(crate) fn is_paused(self) -> bool {
         is_paused(self.pid)
     }
 
     /// Whether the process has fully exited. A killed process loses its command line first, but
     /// holds its port and files until its last thread ends.
-    pub(super) fn has_ended(self) -> bool {
+    pub(crate) fn has_ended(self) -> bool {
         let Some(stat) = Stat::read(self.pid) else { return true };
         if stat.start_time != self.start_time {
             // Another process has the ID now.
@@ -78,7 +79,7 @@ impl Process {
     }
 
     /// Waits at most `limit` for the process to exit, and returns whether it did.
-    pub(super) fn wait_for_exit(self, limit: Duration) -> bool {
+    pub(crate) fn wait_for_exit(self, limit: Duration) -> bool {
         let deadline = Instant::now() + limit;
         while !self.has_ended() {
             if Instant::now() >= deadline {
@@ -89,12 +90,8 @@ impl Process {
         true
     }
 
-    /// Sends a signal to the process, unless it has already exited. `name` is the server's name,
-    /// for the error.
-    ///
-    /// # Errors
-    /// [`UpError::Signal`].
-    pub(super) fn signal(self, name: &str, signal: Signal) -> Result<(), UpError> {
+    /// Sends a signal to the process, unless it has already exited.
+    pub(crate) fn signal(self, signal: Signal) -> std::io::Result<()> {
         if self.has_ended() {
             return Ok(());
         }
@@ -102,11 +99,17 @@ impl Process {
         match kill_process(self.pid, signal) {
             // `SRCH` means that the process has exited since the check.
             Ok(()) | Err(Errno::SRCH) => Ok(()),
-            Err(error) => {
-                Err(UpError::Signal { name: name.to_owned(), pid: self.id(), source: error.into() })
-            }
+            Err(error) => Err(error.into()),
         }
     }
+}
+
+/// Whether a signal or a debugger has stopped the server with this configuration file and data
+/// folder.
+pub(crate) fn is_paused(config_file: &Path, data: &Path) -> bool {
+    // Under `serve`, the command line doesn't name the configuration file.
+    Process::find(config_file).is_some_and(Process::is_paused)
+        || Process::find_paused_with(&data.join("lock")).is_some()
 }
 
 /// The fields of `/proc/PID/stat` that are needed here.
