@@ -60,8 +60,16 @@ fn hidden(explorer: &Explorer, viewer: AccountId) -> (BTreeSet<RoomId>, BTreeSet
     let events = explorer.cluster.servers.disks[0].logs.values().flatten();
     let authors: BTreeSet<_> =
         events.filter(|it| own.contains(&it.event.room)).map(|it| it.event.actor).collect();
+
+    // A ban mask that matches an app's responsible user keeps the app out, which its room can see.
+    let has_masks = |room: &&RoomId| rooms.features(stored::MASKS, **room).next().is_some();
+    let members_under_masks = own.iter().filter(has_masks).flat_map(|room| rooms.members(*room));
+    let behind_apps: BTreeSet<_> =
+        members_under_masks.filter_map(|member| known.person_behind(member)).collect();
+
     let is_involved = |user: &AccountId| {
         *user == viewer
+            || behind_apps.contains(user)
             || rooms.wanted_nick(*user) == Some(USER_GROUP)
             || authors.contains(user)
             || own.iter().any(|room| rooms.membership(*room, *user).is_some())
