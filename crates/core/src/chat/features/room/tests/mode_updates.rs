@@ -86,7 +86,8 @@ fn other_requests_announce_the_modes_that_they_change() {
     world.exchange(ann, |n| Role { request: RequestId(n), room, nick, rank: Rank::Op }.into());
     assert_eq!(changes(world, bob), [RoomMode::Moderator("cid".into(), true)]);
     execute(world, ann, &ban("cid")).unwrap();
-    assert_eq!(changes(world, bob), [mask(MaskList::Bans, "cid!*@*", true)]);
+    let demotion = RoomMode::Moderator("cid".into(), false);
+    assert_eq!(changes(world, bob), [demotion, mask(MaskList::Bans, "cid!*@*", true)]);
     sets(world, ann, mask(MaskList::Bans, "cid", false)).unwrap();
     assert_eq!(changes(world, bob), [mask(MaskList::Bans, "cid!*@*", false)]);
     execute(world, ann, &TransferRoom { room: tea(), to: UserRef::Nick("bob".into()) }).unwrap();

@@ -139,21 +139,23 @@ fn again_after_a_part_with_rank(
     events: usize,
 ) -> (World, [Welcome; 2]) {
     let request = make_request(RequestId(50), Mid::at(WALL_MS, 50));
-    let (mut other, users) = after_a_part(rank, request.clone(), events);
+    let (mut other, users) = after_a_part(rank, request.clone(), Some(events));
     let ann = other.again(&users[0], Vec::new());
     other.submit(ann, request);
     (other, users)
 }
 
-/// The same, before ann retries.
-fn after_a_part(rank: Rank, request: Request, events: usize) -> (World, [Welcome; 2]) {
+/// The same, before ann retries. Without `events`, the part is the request's very first event.
+fn after_a_part(rank: Rank, request: Request, events: Option<usize>) -> (World, [Welcome; 2]) {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let users = ["ann", "bob"].map(|nick| world.guest(nick));
     users.iter().for_each(|(id, _)| drop(world.open(*id, "tea", Mode::Join)));
     written(&mut world, users[0].0, &set_bobs_rank(rank));
     let mut other = with_disk_of(2, &world);
+    let written_before = world.written.len();
     world.submit(users[0].0, request);
+    let events = events.unwrap_or(world.written.len() - written_before);
     let log = Log::of(peer(1).origin);
     let Entry { event, chain, .. } =
         world.disk.unwrap().logs[&log].iter().nth_back(events - 1).unwrap().clone();
@@ -230,8 +232,8 @@ fn interrupted_kick_or_ban_still_ends_the_role() {
 fn first_event_of_a_removal_ends_the_role_without_a_retry() {
     let request = RequestId(50);
     let mid = Mid::at(WALL_MS, 50);
-    for (removal, events) in [(kick_bob(request, mid), 2), (ban_bob(request, mid), 3)] {
-        let (world, [_, bob]) = after_a_part(Rank::Op, removal, events);
+    for removal in [kick_bob(request, mid), ban_bob(request, mid)] {
+        let (world, [_, bob]) = after_a_part(Rank::Op, removal, None);
         let rank = world.replica.replicated_state().rank(RoomId::public("tea"), bob.account);
         assert_eq!(rank, Rank::Member);
     }
