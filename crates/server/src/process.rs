@@ -106,7 +106,7 @@ impl Process {
 
 /// Whether a signal or a debugger has stopped the server with this configuration file and data
 /// folder.
-pub(crate) fn is_paused(config_file: &Path, data: &Path) -> bool {
+pub(crate) fn is_server_paused(config_file: &Path, data: &Path) -> bool {
     // Under `serve`, the command line doesn't name the configuration file.
     Process::find(config_file).is_some_and(Process::is_paused)
         || Process::find_paused_with(&data.join("lock")).is_some()
@@ -224,9 +224,9 @@ mod tests {
         let earlier = Process { start_time: 0, ..process };
         assert!(earlier.has_ended(), "an earlier process with the same ID must count as ended");
 
-        process.signal("s1", Signal::KILL).unwrap();
+        process.signal(Signal::KILL).unwrap();
         assert!(process.wait_for_exit(Duration::from_secs(60)));
         child.wait().unwrap();
-        process.signal("s1", Signal::TERM).unwrap();
+        process.signal(Signal::TERM).unwrap();
     }
 }

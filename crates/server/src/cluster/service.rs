@@ -109,7 +109,7 @@ impl Presence {
         match control::ping(config) {
             Ok(()) => Self::Running,
             Err(ControlError::NotRunning { .. }) => Self::Absent,
-            Err(_) if crate::process::is_paused(file, &config.data) => Self::Running,
+            Err(_) if crate::process::is_server_paused(file, &config.data) => Self::Running,
             Err(_) => Self::Silent,
         }
     }

@@ -1,7 +1,8 @@
 //! Decides whether two users can exchange messages outside rooms.
 
+use chatty_protocol::features::fixed_texts::needs_shared_room;
+
 use super::apps::is_app_kept_out;
-use crate::chat::state::external::needs_shared_room;
 use crate::chat::state::{Refusal, ReplicatedState};
 use crate::text;
 use crate::types::id::{AccountId, RoomId};

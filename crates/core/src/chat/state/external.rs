@@ -9,7 +9,6 @@
 //! group conversation in another chat: see `imported_direct.rs`.
 
 use chatty_protocol::features::admin::external::External;
-use chatty_protocol::features::fixed_texts::needs_shared_room;
 
 use super::ReplicatedState;
 use super::imported_direct::{is_group_direct, peer};
@@ -18,7 +17,6 @@ use crate::bugs::bug;
 
 use crate::chat::registers::{self, EXTERNAL};
 use crate::store::register::RegisterKey;
-use crate::text;
 use crate::types::id::{AccountId, RoomId};
 
 impl ReplicatedState {
