@@ -144,6 +144,8 @@ pub(crate) struct Chat {
     pub(crate) app_requests: Vec<features::apps::AppRequest>,
     /// The recent commands and clicks, which an app can answer even where it can't post.
     pub(crate) interactions: features::apps::recent::RecentInteractions,
+    /// The sockets of apps that this server must record as closed when their sessions end.
+    held_sockets: sessions::connect::app_sockets::HeldSockets,
     /// The web pages that the driver is to fetch for link previews.
     pub(crate) preview_requests: Vec<features::timeline::previews::PreviewRequest>,
     /// Sends scheduled messages and reminders when they are due.
@@ -194,6 +196,7 @@ impl Chat {
             calls: calls::Calls::default(),
             app_requests: Vec::new(),
             interactions: Default::default(),
+            held_sockets: Default::default(),
             preview_requests: Vec::new(),
             site_batch: SiteBatch::default(),
             public_urls: Vec::new(),
@@ -211,6 +214,7 @@ impl Chat {
         self.follow_timeout(node, now);
         self.balance(node, now);
         self.app_bans_timeout(node, now);
+        self.close_ended_app_sockets(node, now);
         self.subscriptions_timeout(node, now);
         self.show_withheld(node, now);
         activity::watchers::handle_timeout(self, node, now);

@@ -28,6 +28,8 @@ mod views;
 mod tests;
 #[cfg(test)]
 mod access_tests;
+#[cfg(test)]
+mod socket_tests;
 
 pub use chatty_protocol::features::app_views::*;
 pub use chatty_protocol::features::apps::*;

@@ -13,6 +13,7 @@
 
 pub(crate) mod admission;
 mod api;
+pub(crate) mod app_sockets;
 pub(crate) mod attach;
 pub(crate) mod catch_up;
 pub(crate) mod lifecycle;

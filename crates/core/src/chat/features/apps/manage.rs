@@ -257,8 +257,8 @@ impl FeatureHandler for ReplaceAppTokens {
             context.write_own_of(app, registers::api_token(app, old.id), &None)?;
         }
 
-        // The app's socket closes when its token is revoked. Without a token the app can't record
-        // that, so it is done here.
+        // The app's socket closes when its token is revoked. A server of release 0.5.0 that holds
+        // the socket doesn't record that, so it is done here.
         let mut socket = context.app_socket(app);
         if socket.is_open {
             socket.is_open = false;

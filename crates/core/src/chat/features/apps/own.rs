@@ -103,7 +103,7 @@ impl FeatureHandler for SaveAppSocket {
 
         // A new socket takes over. An older one that it has replaced must not overwrite its state.
         if self.takes_over || context.app_socket(app).id == self.socket.id {
-            context.write_own_of(app, registers::app_socket(app), &self.socket)?;
+            context.save_app_socket(&self.socket)?;
         }
         context.done();
         Ok(())

@@ -86,6 +86,7 @@ impl Chat {
 
         self.end_session(id, Some(present_until));
         self.sessions.all.remove(&id);
+        self.close_ended_app_sockets(node, now);
     }
 
     /// Closes a room in a session. Returns the room's state there, or `None` if it was not open.

@@ -7,8 +7,12 @@
 use chatty_protocol::features::apps::AppSocket;
 
 use super::RequestContext;
+use crate::chat::author::Author;
+use crate::chat::features::Refusal;
 use crate::chat::features::apps::recent::RecentInteractions;
 use crate::chat::features::apps::{self, AppRequest};
+use crate::chat::registers;
+use crate::chat::sessions::connect::app_sockets::HeldSocket;
 use crate::types::id::AccountId;
 use crate::wire::frame::RawEphemeral;
 
@@ -17,6 +21,17 @@ impl RequestContext<'_> {
     /// this state has restarted or can't be reached.
     pub(crate) fn app_socket(&self, app: AccountId) -> AppSocket {
         apps::socket(self.state(), self.node, app)
+    }
+
+    /// Stores the state of the requesting app's socket. An open socket closes with this session.
+    pub(crate) fn save_app_socket(&mut self, socket: &AppSocket) -> Result<(), Refusal> {
+        let app = self.account();
+        let author = Author::without_session(app);
+        let written = self.change_as(author, registers::app_socket(app), socket)?;
+        if socket.is_open {
+            self.chat.held_sockets.insert(app, HeldSocket { session: self.id, written });
+        }
+        Ok(())
     }
 
     /// Delivers an interaction to an app, or an app's answer to a user. The event goes to the

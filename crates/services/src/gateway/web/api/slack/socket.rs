@@ -273,6 +273,8 @@ impl<'a> ActiveSocket<'a> {
 
         // Until this socket's own save has taken effect, another ID may be that of an older socket.
         self.has_taken_over |= is_newest;
+        // The closing of an older socket may have overwritten that save, which is then repeated.
+        self.needs_save |= !self.has_taken_over && !newest.is_open;
         Ok(self.has_taken_over && !is_newest)
     }
 
