@@ -145,7 +145,8 @@ pub(super) struct Split<'a> {
 }
 
 /// Cuts the items out of the array at an object's `key`. Returns `None` if there is no such array.
-/// The text up to the array's end can have `values_max` values.
+/// The text up to the array's end can have `values_max` values. An item counts for at most
+/// [`VALUES_MAX`], because a larger one is never parsed whole.
 pub(super) fn split<'a>(
     json: &'a str,
     key: &str,
@@ -158,11 +159,17 @@ pub(super) fn split<'a>(
     };
 
     let mut values = 0;
+    let mut item_values = 0;
     let mut array_start = None;
     let mut item_start = 0;
     let mut items = Vec::new();
     for Mark { offset, byte, depth } in marks(json.as_bytes()) {
-        values += usize::from(!matches!(byte, b']' | b'}'));
+        let new_values = usize::from(!matches!(byte, b']' | b'}'));
+        let is_in_item = array_start.is_some() && depth > 2;
+        item_values = if is_in_item { item_values + new_values } else { 0 };
+        if item_values < VALUES_MAX {
+            values += new_values;
+        }
         if values > values_max {
             return Err(Excess::Values(values_max));
         }
@@ -188,6 +195,18 @@ pub(super) fn split<'a>(
         }
     }
     Ok(None)
+}
+
+/// The keys of a JSON object, each with the unparsed text of its value. Skips what is malformed.
+pub(super) fn members(object: &str) -> impl Iterator<Item = (String, &str)> {
+    let mut start = None;
+    marks(object.as_bytes()).filter(|mark| mark.depth == 1).filter_map(move |mark| {
+        let member = &object[start.replace(mark.offset + 1)?..mark.offset];
+        let mut strings = serde_json::Deserializer::from_str(member).into_iter::<String>();
+        let key = strings.next()?.ok()?;
+        let value = member.get(strings.byte_offset()..)?.trim_start().strip_prefix(':')?;
+        Some((key, value.trim()))
+    })
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ use chatty_core::types::alert::{
     DESCRIPTION_BYTES_MAX, LABELS_BYTES_MAX, Label, Report, TITLE_BYTES_MAX, is_link,
 };
 use chatty_core::types::{summary, to_bytes};
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::payload::{self, invalid};
 use super::{HookError, check_budget};
@@ -30,6 +30,10 @@ const LABEL_TEXT_BYTES_MAX: usize = 200;
 const GROUP_VALUES_MAX: usize = 300_000;
 /// The most alerts in a group. Even Alertmanager's smallest ones fill a body before that.
 const GROUP_ALERTS_MAX: usize = 30_000;
+/// How many members of each object remain in an alert that exceeds its budget.
+const REDUCED_MEMBERS_MAX: usize = 100;
+/// The labels and annotations that also remain, because they say what the alert is about.
+const ESSENTIAL_KEYS: [&str; 5] = ["alertname", "severity", "summary", "title", "description"];
 /// The keys under which a payload that is not Alertmanager's may have its text.
 const TEXT_KEYS: [&str; 6] = ["title", "summary", "message", "msg", "description", "body"];
 
@@ -60,19 +64,22 @@ fn large_group_reports(body: &str, excess: Excess) -> Result<Vec<Report>, HookEr
     let Some(Split { rest, items }) = budget::split(body, "alerts", GROUP_VALUES_MAX)? else {
         return Err(excess.into());
     };
-    check_budget(&rest)?;
-    let payload = payload::parse(&rest)?;
+    if items.is_empty() {
+        return Err(excess.into());
+    }
+    // The rest repeats the labels that all alerts have in common, so it can be as large as they are.
+    let payload =
+        if check_budget(&rest).is_ok() { payload::parse(&rest)? } else { reduce(&rest, 1) };
 
     let mut reports = Vec::new();
     for (position, item) in items.into_iter().enumerate() {
         if !item.starts_with('{') {
             return Err(not_an_object(position));
         }
-        check_budget(item)?;
-        let alert = payload::parse(item)?;
+        let alert = parse_alert(item).map_err(|error| invalid_alert(position, &error.reason))?;
         // Alerts without labels are no real group, and their reports are much larger than they are.
         if !alert["labels"].is_object() {
-            return Err(excess.into());
+            return Err(invalid_alert(position, &format!("it has no labels, and {excess}")));
         }
         reports.push(alertmanager_report(&alert, &payload));
         if reports.len() > GROUP_ALERTS_MAX {
@@ -80,6 +87,45 @@ fn large_group_reports(body: &str, excess: Excess) -> Result<Vec<Report>, HookEr
         }
     }
     complete_group(reports, &payload)
+}
+
+/// Parses one alert of a large group. An alert beyond its budget is reduced, so that it still pages.
+fn parse_alert(json: &str) -> Result<Value, HookError> {
+    if check_budget(json).is_ok() {
+        return payload::parse(json);
+    }
+
+    let mut alert = reduce(json, 1);
+    // The labels that remain may be the same as those of another alert.
+    if alert["fingerprint"].as_str().is_none_or(str::is_empty)
+        && let Some((_, labels)) = budget::members(json).find(|(key, _)| key == "labels")
+    {
+        alert["fingerprint"] = hash(labels.as_bytes()).to_string().into();
+    }
+    Ok(alert)
+}
+
+/// Parses the first and the essential members of an object, with `levels` of objects inside it.
+/// Arrays are left out.
+fn reduce(object: &str, levels: usize) -> Value {
+    let mut kept = Map::new();
+    for (key, json) in budget::members(object) {
+        if kept.len() >= REDUCED_MEMBERS_MAX && !ESSENTIAL_KEYS.contains(&key.as_str()) {
+            continue;
+        }
+
+        let value = match json.as_bytes().first() {
+            Some(b'{') if levels > 0 => reduce(json, levels - 1),
+            Some(b'{' | b'[') => continue,
+            _ => serde_json::from_str(json).unwrap_or_default(),
+        };
+        kept.insert(key, value);
+    }
+    Value::Object(kept)
+}
+
+fn invalid_alert(position: usize, reason: &str) -> HookError {
+    invalid(format!("alerts[{position}]: {reason}; nothing was posted"))
 }
 
 fn not_an_object(position: usize) -> HookError {
@@ -305,7 +351,7 @@ fn truncation_report(payload: &Value) -> Option<Report> {
 
 /// The report for a payload that is not Alertmanager's. The first line of its text is the title.
 fn generic_report(payload: &Value, request_key: &[u8]) -> Result<Report, HookError> {
-    if payload.as_object().is_some_and(serde_json::Map::is_empty) {
+    if payload.as_object().is_some_and(Map::is_empty) {
         return Err(invalid(
             r#"send Alertmanager's JSON, or an object such as {"text":"The site is down"}"#,
         ));
@@ -383,6 +429,27 @@ mod tests {
         let reports = reports_of(&large);
         assert_eq!(reports.len(), 15_000);
         assert_eq!(to_bytes(&reports[..3].to_vec()), to_bytes(&reports_of(&group(3))));
+    }
+
+    #[test]
+    fn an_alert_beyond_its_budget_pages_with_the_rest_of_its_group() {
+        for count in [51_000, GROUP_VALUES_MAX + 1] {
+            let mut labels: Map<_, _> = (0..count).map(|n| (n.to_string(), json!(0))).collect();
+            labels.insert("alertname".into(), "Huge".into());
+            let alerts = json!([{ "labels": labels }, { "labels": { "alertname": "Small" } }]);
+
+            let reports = reports_of(&json!({ "alerts": alerts, "commonLabels": labels }));
+            let titles: Vec<_> = reports.iter().map(|report| report.title.as_str()).collect();
+            assert_eq!(titles, ["Huge", "Small"]);
+            assert!(reports.iter().all(Report::is_valid));
+        }
+    }
+
+    #[test]
+    fn an_error_in_a_large_group_names_the_alert() {
+        let body = json!({ "alerts": [{ "labels": {} }, { "values": vec![0; 51_000] }] });
+        let error = reports(body.to_string().as_bytes(), b"").unwrap_err();
+        assert!(error.reason.contains("alerts[1]"), "{error:?}");
     }
 
     #[test]
