@@ -5,6 +5,7 @@
 //! here apply the same access rules, so a hidden room looks like one that doesn't exist.
 
 use super::{AppDirectory, Replica, RoomMilestones};
+use crate::chat::access::direct::check_can_converse;
 use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility_at};
 use crate::chat::registers;
 use crate::chat::state::ReplicatedState;
@@ -180,6 +181,12 @@ impl ReaderView<'_> {
     /// The other user in a direct conversation of the reader. Returns `None` for any other room.
     pub fn correspondent(&self, room: RoomId) -> Option<AccountId> {
         self.replica.correspondent(self.reader, room)
+    }
+
+    /// Whether the reader and a user may have a direct conversation. With an external member, that
+    /// needs a shared room.
+    pub fn can_converse_with(&self, user: AccountId) -> bool {
+        check_can_converse(self.state(), self.now_ms, self.reader, user).is_ok()
     }
 
     /// The users with whom the reader has a direct conversation, and their names.

@@ -234,6 +234,9 @@ fn app_shares_no_room_with_an_external_member_while_it_is_kept_out() {
         [(&app, &xan, "from"), (&xan, &app, "to")].map(|(sender, recipient, direction)| {
             let text = format!("{direction} the app, {occasion}");
             cluster.send(sender, &account(recipient.account), &text);
+            let replica = cluster.servers.replicas[0].as_ref().unwrap();
+            let view = replica.seen_by(sender.account, cluster.servers.now);
+            assert_eq!(view.can_converse_with(recipient.account), cluster.is_stored(&text));
             cluster.is_stored(&text)
         })
     };

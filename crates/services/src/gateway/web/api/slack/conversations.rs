@@ -13,7 +13,7 @@ use chatty_core::chat::features::apps::CreateAppRoom;
 use chatty_core::chat::features::{Close, LegacyRequest as _, ListRooms, Open, Topic, Who};
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::replica::VisibleRoom;
-use chatty_core::session::{CloseMode, Item, Mode, Target};
+use chatty_core::session::{CloseMode, ErrorReason, Item, Mode, Target};
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
@@ -305,7 +305,14 @@ pub(super) async fn room_members(
 /// first message.
 pub(super) async fn open(call: &mut Call, arguments: &Arguments) -> Outcome {
     match &arguments.items("users")[..] {
-        [] => info(call, &arguments.required("channel")?).await,
+        [] => {
+            let channel = arguments.required("channel")?;
+            let description = info(call, &channel).await?;
+            if let Target::Account(user) = find_channel(call, &channel).await?.target {
+                require_can_converse(call, user).await?;
+            }
+            Ok(description)
+        }
         [user] => {
             let profile = users::find(call, ids::account(user)?).await?;
             if profile.is_deleted {
@@ -313,6 +320,7 @@ pub(super) async fn open(call: &mut Call, arguments: &Arguments) -> Outcome {
             }
 
             let user = profile.account;
+            require_can_converse(call, user).await?;
             if arguments.flag("prevent_creation") && !has_direct_conversation(call, user).await? {
                 let reason = "the app has no conversation with that user yet";
                 return Err(SlackError::new("channel_not_found", reason));
@@ -321,6 +329,17 @@ pub(super) async fn open(call: &mut Call, arguments: &Arguments) -> Outcome {
         }
         _ => Err(SlackError::new("too_many_users", "an app can open a conversation with one user")),
     }
+}
+
+/// Refuses an external member who shares no room with the app, as sending them a message would.
+async fn require_can_converse(call: &Call, user: AccountId) -> Result<(), ApiError> {
+    let app = call.account();
+    if inspect_as(&call.gateway, app, move |view| view.can_converse_with(user)).await? {
+        return Ok(());
+    }
+
+    let reason = "external members can only exchange messages with the people in their rooms";
+    Err(ApiError::because(ErrorReason::Forbidden, reason))
 }
 
 /// Whether the app and a user have exchanged a direct message.
