@@ -84,6 +84,7 @@ impl Chat {
             // post in their threads.
             entries
                 .retain(|entry| entry.identity().is_some_and(|message| message.account == reader));
+            entries.iter_mut().for_each(remove_responses);
         }
 
         // For a deleted message, the disk returns an update that reports the deletion. Such updates
@@ -105,6 +106,16 @@ impl Chat {
         let page = Page { request, lines: entries, more: more || is_cut, complete, unreachable };
         self.answer(node, id, Item::Page(page));
     }
+}
+
+/// Removes a message's reactions, votes and number of replies.
+fn remove_responses(entry: &mut Line) {
+    let (Some(mut annotations), _) = entry.event.annotations_and_access() else { return };
+    annotations.reactions.clear();
+    annotations.replies = 0;
+    annotations.notes.votes.clear();
+    annotations.notes.voters = 0;
+    *entry = entry.refreshed(&annotations);
 }
 
 /// Converts events that were read by their log positions into a room's timeline entries. Events of
