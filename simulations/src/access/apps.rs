@@ -9,7 +9,7 @@ use chatty_core::chat::features::apps::ReplyPrivately;
 use chatty_core::chat::features::moderation::ban::{Ban, BanAction};
 use chatty_core::chat::features::room::entry::JoinRoom;
 use chatty_core::chat::features::room::modes::{MaskList, RoomMode, SetRoomMode};
-use chatty_core::chat::features::room::naming::RenameRoom;
+use chatty_core::chat::features::room::naming::{FindRoom, RenameRoom};
 use chatty_core::chat::features::room::policy::{Listing, RoomRules};
 use chatty_core::chat::features::timeline::pins::ListPins;
 use chatty_core::chat::features::user_ref::UserRef;
@@ -25,6 +25,9 @@ use super::draw::{Draw, Need};
 use super::model::{Knowledge, Subject};
 use super::steps::{BETWEEN_STEPS, Drawn, RequestKind};
 use super::{Explorer, Rule};
+
+/// The name that a private room gets after an app has lost it.
+const LATER_NAME: &str = "changed";
 
 /// An app, its responsible user, and one of its rooms.
 #[derive(Clone, Copy)]
@@ -274,7 +277,7 @@ impl Explorer {
             self.ask(moderator, &permanent_ban(room, member));
         }
         if !is_listed {
-            self.ask(moderator, &RenameRoom { room, name: "changed".into() });
+            self.ask(moderator, &RenameRoom { room, name: LATER_NAME.into() });
         }
     }
 
@@ -292,7 +295,14 @@ impl Explorer {
         });
         let mut answers = vec![format!("{entry:?}")];
 
+        let found = self.ask(app, &FindRoom { name: room_ref.into() });
+        answers.extend(found.items.iter().filter_map(|item| match &**item {
+            Item::Rooms(list) => list.rooms.first().map(|info| info.name.clone()),
+            _ => None,
+        }));
+
         let mut replies = vec![
+            self.ask(app, &FindRoom { name: LATER_NAME.into() }),
             self.ask_by_kind(app, |request| Who { request, room: room_ref.into() }.into()),
             self.ask(app, &ListPins { room }),
         ];

@@ -32,13 +32,13 @@ enum Change {
     Users,
 }
 
-/// Describes each answer that differs without being meant to.
+/// Describes each answer that differs.
 fn differences(change: Change, reader: &Reader, before: &Answers, after: &Answers) -> Vec<String> {
     let name = reader.name;
     let mut found = Vec::new();
     for (request, old) in before {
         let new = &after[request];
-        if old != new && !intended::is_intended(change, name, request, old, new) {
+        if old != new {
             found.push(format!("{change:?}, {name}: {request}\n  before: {old}\n  after:  {new}"));
         }
     }

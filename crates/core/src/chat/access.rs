@@ -31,6 +31,7 @@ mod apps;
 mod denied;
 pub(crate) mod direct;
 mod grants;
+mod known_names;
 mod modes;
 pub(crate) mod reports;
 mod scope;
@@ -56,6 +57,7 @@ pub(crate) use denied::{
     room_not_replicated,
 };
 pub(crate) use grants::{Grantor, is_admitted};
+pub(crate) use known_names::{is_later_name, known_name};
 pub(crate) use modes::{check_entry, is_banned_by_mask};
 pub(crate) use scope::{Credential, Scope};
 
@@ -237,8 +239,9 @@ pub fn authorize(
 ) -> Result<(), Refusal> {
     // Only a room that exists has a name.
     state.name(room).ok_or_else(no_such_room_id)?;
-    check_permission(state, now_ms, account, room, None, permission)
-        .map_err(|denied| denied.to_refusal_by_id(state, room, permission))
+    check_permission(state, now_ms, account, room, None, permission).map_err(|denied| {
+        denied.to_refusal_by_id(known_name(state, now_ms, account, room), permission)
+    })
 }
 
 /// Checks that a user has a permission in a room. `uncommitted_removal` is a ban or kick of that
@@ -683,7 +686,12 @@ pub(crate) fn check_unambiguous(
     name: &str,
     found: RoomId,
 ) -> Result<(), Refusal> {
-    let may_see = |room| directory_visibility(state, account, room) != DirectoryVisibility::Nothing;
+    // The refusal only suggests names, so it does no harm that every ban counts as unexpired.
+    let now_ms = 0;
+    let may_see = |room| {
+        directory_visibility(state, account, room) != DirectoryVisibility::Nothing
+            && known_name(state, now_ms, account, room) == state.name(room)
+    };
     state.check_unambiguous(account, name, found, may_see)
 }
 

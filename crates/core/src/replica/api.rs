@@ -8,7 +8,7 @@ use chatty_protocol::features::account::login::LoggedIn;
 use chatty_protocol::features::members::lookup::User;
 
 use super::Replica;
-use crate::chat::access::{DirectoryVisibility, directory_visibility_at};
+use crate::chat::access::{DirectoryVisibility, directory_visibility_at, known_name};
 use crate::chat::features::account::certificate;
 use crate::chat::sessions::gateway::users;
 use crate::types::id::{AccountId, Log, RoomId};
@@ -30,7 +30,7 @@ impl Replica {
         // The name of an unlisted public room is no secret, except from external members.
         let is_visible =
             is_in_directory || (!self.is_private_room(room) && !state.is_external(account));
-        state.name(room).filter(|_| is_visible).map(str::to_owned)
+        known_name(state, now_ms, account, room).filter(|_| is_visible).map(str::to_owned)
     }
 
     /// What a conversation is called for `account`: the room's name, or `@NAME` for a direct

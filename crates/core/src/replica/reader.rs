@@ -6,7 +6,7 @@
 
 use super::{AppDirectory, Replica, RoomMilestones};
 use crate::chat::access::direct::check_can_converse;
-use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility_at};
+use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility_at, known_name};
 use crate::chat::registers;
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::imported_direct::is_group_direct;
@@ -29,7 +29,7 @@ pub struct ReaderView<'a> {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct VisibleRoom {
-    /// The room's current name.
+    /// The room's latest name that the reader knows.
     pub name: String,
     /// Whether users can join only by invitation.
     pub is_private: bool,
@@ -81,7 +81,7 @@ impl ReaderView<'_> {
 
     /// A room's name. Returns `None` if there is no such room, or the reader may not know of it.
     pub fn room_name(&self, room: RoomId) -> Option<String> {
-        let name = self.state().name(room)?;
+        let name = known_name(self.state(), self.now_ms, self.reader, room)?;
         let is_visible = self.has_permission(room, Permission::Find)
             || self.directory_visibility(room) != DirectoryVisibility::Nothing;
         is_visible.then(|| name.to_owned())

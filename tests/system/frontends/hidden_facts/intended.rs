@@ -5,9 +5,6 @@
 
 use serde_json::Value;
 
-use super::Change;
-use super::team::{KICKED_APP, POSTING_APP};
-
 /// The beginnings of the requests whose success comes with a new ID or URL each time.
 const CREATING: [&str; 5] = [
     "POST /rooms/",
@@ -16,19 +13,6 @@ const CREATING: [&str; 5] = [
     "files.getUploadURLExternal",
     "views.publish",
 ];
-
-/// Whether a change is meant to turn the answer `old` into `new`.
-pub fn is_intended(change: Change, reader: &str, request: &str, old: &str, new: &str) -> bool {
-    let has_new_name = request.contains("vault");
-    match (change, reader) {
-        // Someone who was removed is told so if they name the room, even by a name that they have
-        // guessed. They could also learn that the name is taken by trying to create it.
-        (Change::Name, KICKED_APP) => has_new_name && new.contains("removed you from vault"),
-        // An app that can only post is still a member, and names the room to post in it.
-        (Change::Name, POSTING_APP) => has_new_name || new.replace("vault", "den") == old,
-        _ => false,
-    }
-}
 
 /// An HTTP response without the parts that differ even if nothing has changed.
 pub fn stable_response(request: &str, status: u16, body: &str) -> String {

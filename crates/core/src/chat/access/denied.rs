@@ -14,9 +14,9 @@ use chatty_protocol::features::room::flags::archived_reason;
 use chatty_protocol::features::room::policy::{Door, Writers};
 
 use super::{AccessLevel, Permission};
-use crate::chat::state::{Refusal, ReplicatedState};
+use crate::chat::state::Refusal;
 use crate::text;
-use crate::types::id::{RoomId, ServerName};
+use crate::types::id::ServerName;
 use crate::types::translatable::{Arg, Text, ToArg};
 use crate::wire::session::ErrorReason;
 
@@ -305,14 +305,13 @@ impl Denied {
     }
 
     /// Builds the refusal for a room that was requested by ID. If the user was removed from the
-    /// room, the refusal does not reveal the room's name.
+    /// room, the refusal does not reveal the room's name. `known_name` is the name by which they know it.
     pub(crate) fn to_refusal_by_id(
         &self,
-        state: &ReplicatedState,
-        room: RoomId,
+        known_name: Option<&str>,
         permission: Permission,
     ) -> Refusal {
-        match (self, state.name(room)) {
+        match (self, known_name) {
             (Self::Unknown, _) => no_such_room_id(),
             (Self::Removal(..) | Self::MaskBanned, _) | (_, None) => {
                 self.to_refusal(text!("unnamed-room", "the room"), permission)

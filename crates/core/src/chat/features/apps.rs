@@ -30,6 +30,7 @@ mod tests;
 mod access_tests;
 #[cfg(test)]
 mod socket_tests;
+mod lost_room_tests;
 
 pub use chatty_protocol::features::app_views::*;
 pub use chatty_protocol::features::apps::*;

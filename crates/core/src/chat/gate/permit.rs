@@ -155,6 +155,10 @@ impl RequestContext<'_> {
         }
 
         let (room, name) = self.resolve_room(room_ref)?;
+        if self.is_later_name(room, room_ref) {
+            return Ok(Readable(EMPTY_ROOM));
+        }
+
         match self.check_access_of(self.account(), room, Permission::Read) {
             Ok(()) => Ok(Readable(room)),
             Err(Denied::Unknown) => Ok(Readable(EMPTY_ROOM)),

@@ -128,7 +128,7 @@ impl RequestContext<'_> {
         let is_by_name = name == room_ref;
         let not_found =
             || if is_by_name { access::no_such_room(name) } else { access::no_such_room_id() };
-        if self.state().name(room).is_none() {
+        if self.state().name(room).is_none() || self.is_later_name(room, room_ref) {
             return Err(not_found());
         }
 
@@ -139,9 +139,19 @@ impl RequestContext<'_> {
         }
     }
 
-    /// A room's current name. Fails if the room doesn't exist.
+    /// See [`Chat::is_later_name`].
+    pub(crate) fn is_later_name(&self, room: RoomId, room_ref: &str) -> bool {
+        self.chat.is_later_name(self.node, self.now, self.id, room, room_ref)
+    }
+
+    /// A room's latest name that the requester knows, or `None` if the room doesn't exist.
+    pub(crate) fn known_name(&self, room: RoomId) -> Option<&str> {
+        access::known_name(self.state(), self.clock_ms(), self.account(), room)
+    }
+
+    /// A room's latest name that the requester knows. Fails if the room doesn't exist.
     pub(crate) fn name_of(&self, room: RoomId) -> Result<String, Refusal> {
-        self.state().name(room).map(str::to_string).ok_or_else(access::no_such_room_id)
+        self.known_name(room).map(str::to_string).ok_or_else(access::no_such_room_id)
     }
 
     /// Checks that a room exists, and that the requester has a permission in it.
@@ -150,7 +160,7 @@ impl RequestContext<'_> {
             return Err(access::no_such_room_id());
         }
         self.check_access(room, permission)
-            .map_err(|denied| denied.to_refusal_by_id(self.state(), room, permission))
+            .map_err(|denied| denied.to_refusal_by_id(self.known_name(room), permission))
     }
 
     /// Resolves a room reference, and checks that the requester has a permission in that room.

@@ -153,7 +153,7 @@ fn authorize_lookup(request: &FindRoom, context: &mut RequestContext<'_>) -> Res
     {
         // A former member learns nothing about the room's names, and an outsider nothing at all.
         let is_known = if context.authorize(room, Permission::Find).is_ok() {
-            context.state().has_had_name(room, name)
+            context.state().has_had_name(room, name) && !context.is_later_name(room, name)
         } else {
             context.state().membership(room, context.account()).is_some()
         };

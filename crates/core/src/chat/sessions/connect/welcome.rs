@@ -136,7 +136,13 @@ impl Chat {
         // which the client can translate it. Building the refusal again shows which of the two it
         // is.
         if let ClosedWhy::Kicked { reason, .. } = &closed.why
-            && let Err(denied) = self.check_access(now_ms, account, closed.room, Permission::Watch)
+            && let Err(denied) = self.check_named_access(
+                now_ms,
+                account,
+                closed.room,
+                &closed.name,
+                Permission::Watch,
+            )
         {
             let (_, text) = denied.to_refusal(&closed.name, Permission::Watch);
             if text == reason.as_str()
@@ -148,7 +154,13 @@ impl Chat {
 
         // The client also learns if the user can't join the room again.
         if minor >= REMOVALS_SINCE
-            && let Err(denied) = self.check_access(now_ms, account, closed.room, Permission::Join)
+            && let Err(denied) = self.check_named_access(
+                now_ms,
+                account,
+                closed.room,
+                &closed.name,
+                Permission::Join,
+            )
         {
             self.send_update(node, vec![id], &removed_because(closed.room, &denied));
         }

@@ -196,7 +196,7 @@ impl RequestContext<'_> {
         watcher_count: usize,
     ) -> Option<RoomInfo> {
         let state = self.state();
-        let name = state.name(room)?.to_string();
+        let name = self.known_name(room)?.to_string();
         let default_retention = self.node.default_retention();
         let name_only = RoomInfo {
             id: room,

@@ -41,6 +41,22 @@ impl Chat {
         self.access().check(now_ms, account, room, permission)
     }
 
+    /// Like [`Self::check_access`], for a room that the user calls `name`. If the room got that name
+    /// after they lost it, they count as a stranger.
+    pub(crate) fn check_named_access(
+        &self,
+        now_ms: u64,
+        account: AccountId,
+        room: RoomId,
+        name: &str,
+        permission: Permission,
+    ) -> Result<(), Denied> {
+        if access::is_later_name(&self.state, now_ms, account, room, name) {
+            return Err(Denied::Unknown);
+        }
+        self.check_access(now_ms, account, room, permission)
+    }
+
     /// The access rules, including the removals that are not on disk yet.
     pub(crate) const fn access(&self) -> LiveAccess<'_> {
         LiveAccess {
@@ -127,7 +143,10 @@ impl Chat {
 
         let now_ms = node.clock.client_time_ms(now);
         let authorized = self.check_access(now_ms, account, room, Permission::Read);
-        authorized.map_err(|denied| denied.to_refusal_by_id(&self.state, room, Permission::Read))
+        authorized.map_err(|denied| {
+            let name = access::known_name(&self.state, now_ms, account, room);
+            denied.to_refusal_by_id(name, Permission::Read)
+        })
     }
 
     /// Checks a room that an attaching client had open in its previous session. Returns why the
@@ -139,7 +158,8 @@ impl Chat {
         room: RoomId,
         name: &str,
     ) -> Option<ClosedWhy> {
-        let denied = self.check_access(now_ms, account, room, Permission::Watch).err()?;
+        let denied =
+            self.check_named_access(now_ms, account, room, name, Permission::Watch).err()?;
         Some(match denied {
             Denied::Removal(Removal { by, reason, .. }, _) => ClosedWhy::Kicked { by, reason },
             // Any other denial is reported as a kick by nobody.

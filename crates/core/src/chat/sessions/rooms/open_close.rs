@@ -346,6 +346,11 @@ impl Chat {
         mid: Option<Mid>,
     ) -> Result<(), Refusal> {
         let (room, name) = self.resolve_room(node, id, &close.room)?;
+        let not_in = || (ErrorReason::NotIn, text!("not-in-room", "you are not in {name}", name));
+        if self.is_later_name(node, now, id, room, &close.room) {
+            return Err(not_in());
+        }
+
         let account = self.sessions.account(id);
         let session = self.sessions.all.get(&id);
         let is_open = session.is_some_and(|session| session.rooms.contains_key(&room));
@@ -359,7 +364,7 @@ impl Chat {
             false
         };
         if !leaves_now && !is_open && !had_left {
-            return Err((ErrorReason::NotIn, text!("not-in-room", "you are not in {name}", name)));
+            return Err(not_in());
         }
 
         self.leave_room(id, room, NO_LINGER);

@@ -66,6 +66,22 @@ impl Chat {
         }
     }
 
+    /// Whether a reference gives a room only by a name that it got after the session's user lost
+    /// it. They must then get the answer that a stranger gets.
+    pub(crate) fn is_later_name(
+        &self,
+        node: &Node,
+        now: Now,
+        id: SessionId,
+        room: RoomId,
+        room_ref: &str,
+    ) -> bool {
+        let (given_id, name) = id_and_name(room_ref);
+        let now_ms = node.clock.client_time_ms(now);
+        given_id.is_none()
+            && access::is_later_name(&self.state, now_ms, self.sessions.account(id), room, name)
+    }
+
     /// Resolves a room for a join or message, which may create it. A room that the user must not
     /// know of is reported as nonexistent.
     pub(crate) fn room_to_enter<'a>(
@@ -76,6 +92,9 @@ impl Chat {
         room_ref: &'a str,
     ) -> Result<(RoomId, &'a str), Refusal> {
         let (room, name) = self.resolve_room(node, id, room_ref)?;
+        if self.is_later_name(node, now, id, room, room_ref) {
+            return Err(Denied::Unknown.to_refusal(name, Permission::Join));
+        }
 
         // Only a name can create a room. An ID must be that of a room that the user can find.
         let (given_id, _) = id_and_name(room_ref);
@@ -188,6 +207,13 @@ impl Chat {
             };
             return Err((ErrorReason::Expired, reason));
         };
+
+        let account = self.sessions.account(id);
+        if self.is_later_name(node, now, id, room, room_ref)
+            && !self.was_accepted(Identity { room, account, mid })
+        {
+            return Err(Denied::Unknown.to_refusal(name, Permission::Say));
+        }
 
         self.record_alias(id, room, name);
         Ok(room)

@@ -7,11 +7,12 @@
 //! A [`Claim`] says that one room has or had a name, and since when. `naming.rs` finds the claims
 //! to a name, and has the rules that choose among them.
 
-use super::{Claim, ClaimState, NOW};
+use super::{Claim, ClaimState, NOW, room_suffix};
 use crate::chat::state::ReplicatedState;
 use crate::store::register::RegisterKey;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
+use crate::types::time::Key;
 
 /// What a name referred to at some time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +38,32 @@ impl ReplicatedState {
 
         // A room that does not exist yet may be about to take the name of a deleted one.
         shared.contains(&room) || !self.registers.contains_key(&RegisterKey::Room(room))
+    }
+
+    /// A room's names up to the event `until`, oldest first. Its original name always counts.
+    fn names_until(&self, room: RoomId, until: Key) -> Vec<(Key, &str)> {
+        let mut names = self.names_of(room);
+        names.truncate(names.partition_point(|(key, _)| *key <= until).max(1));
+        names
+    }
+
+    /// The name that a room had at the event `until`. Returns `None` if the room doesn't exist now.
+    pub(crate) fn name_as_of(&self, room: RoomId, until: Key) -> Option<&str> {
+        let current = self.name(room)?;
+        let then = self.names_until(room, until).pop()?;
+
+        // Only the current name has the suffix that it may need.
+        let is_current = self.names_of(room).last() == Some(&then);
+        Some(if is_current { current } else { then.1 })
+    }
+
+    /// Whether a room had had this name by the event `until`. It may end in the room's suffix.
+    pub(crate) fn had_name_by(&self, room: RoomId, name: &str, until: Key) -> bool {
+        let folded = fold(name);
+        let suffix = format!("~{}", room_suffix(room));
+        let base = folded.strip_suffix(suffix.as_str()).unwrap_or(&folded);
+        let mut known = self.names_until(room, until).into_iter().map(|(_, name)| fold(name));
+        known.any(|known| known == folded || known == base)
     }
 
     /// The existing rooms that have or had a name, each with the Unix millisecond at which it last
