@@ -349,6 +349,8 @@ impl Chat {
         // reply count. Delivering the event advances the client's cursor, so it has to come second.
         self.show_updates(node, now, entry, outcome, &committed.annotated);
 
+        self.open_room_for_joining_app(now, &entry.event);
+
         // `on_durable` delivers the event. For a message that has already been edited or reacted
         // to, it returns the current form, which the conversation lists then use.
         let annotated_entry = self.on_durable(node, now, entry, outcome, &committed.annotated);

@@ -35,6 +35,29 @@ impl Recorder {
         })
     }
 
+    /// The event at a position that [`Self::find`] has returned.
+    fn event(&self, position: usize) -> Value {
+        serde_json::from_str(self.output().lines().nth(position).unwrap()).unwrap()
+    }
+
+    /// Waits for the message with this text. Returns the subtypes, or else the types, of the earlier
+    /// events about its room itself, or about `user` in that room.
+    fn room_events_before(&self, text: &str, user: &str) -> Vec<String> {
+        let position = self.find(&[("/text", text)]);
+        let room = self.event(position)["channel"].clone();
+
+        let mut kinds = Vec::new();
+        for line in self.output().lines().take(position) {
+            let event: Value = serde_json::from_str(line).unwrap();
+            if event["channel"]["id"] == room || (event["channel"] == room && event["user"] == user)
+            {
+                let kind = event.get("subtype").unwrap_or_else(|| &event["type"]);
+                kinds.push(kind.as_str().unwrap().to_owned());
+            }
+        }
+        kinds
+    }
+
     fn team_join(&self, nick: &str) -> usize {
         self.find(&[("/type", "team_join"), ("/user/name", nick)])
     }
@@ -45,9 +68,7 @@ impl Recorder {
 
     /// The ID of the user in the `team_join` for this nickname.
     fn user_id(&self, nick: &str) -> String {
-        let position = self.team_join(nick);
-        let output = self.output();
-        let event: Value = serde_json::from_str(output.lines().nth(position).unwrap()).unwrap();
+        let event = self.event(self.team_join(nick));
         event["user"]["id"].as_str().unwrap().to_owned()
     }
 
@@ -82,6 +103,7 @@ fn app_learns_of_users_and_rooms_before_it_needs_them() {
     first.find(&[("/type", "user_change"), ("/user/name", "rob")]);
 
     bots_and_joins_have_subtypes(&team, &first);
+    own_joins_precede_messages(&team, &first);
     assert!(!first.output().contains("hidden-"), "{}", first.output());
     drop(first);
 
@@ -125,4 +147,38 @@ fn bots_and_joins_have_subtypes(team: &Team, recorder: &Recorder) {
     let after_join = format!("channel=ops&oldest={}", messages[3]["ts"].as_str().unwrap());
     let newer = team.call("conversations.history", token, &after_join);
     assert_eq!(newer["messages"], json!(messages[..3]));
+}
+
+fn own_joins_precede_messages(team: &Team, recorder: &Recorder) {
+    const JOIN: &str = "member_joined_channel channel_join";
+    let token = team.app["bot_token"].as_str().unwrap();
+    let identity = team.call("auth.test", token, "");
+    let app = identity["user_id"].as_str().unwrap();
+    let events_before_message = |room: &str, text: &str| {
+        team.ann.send(room, text);
+        recorder.room_events_before(text, app).join(" ")
+    };
+
+    team.ann.ok(&["new", "den", "--private"]);
+    team.ann.ok(&["app", "add", "deploy", "den"]);
+    assert_eq!(events_before_message("den", "first in den"), JOIN);
+
+    team.ann.ok(&["new", "hall"]);
+    team.ann.ok(&["app", "add", "deploy", "hall"]);
+    assert_eq!(events_before_message("hall", "first in hall"), format!("channel_created {JOIN}"));
+
+    team.ann.ok(&["kick", "hall", "deploy"]);
+    team.ann.ok(&["app", "add", "deploy", "hall"]);
+    assert_eq!(
+        events_before_message("hall", "back in hall"),
+        format!("channel_created {JOIN} member_left_channel {JOIN}")
+    );
+
+    team.ann.ok(&["new", "yard"]);
+    let created = recorder.find(&[("/type", "channel_created"), ("/channel/name", "yard")]);
+    let created = recorder.event(created);
+    let yard = created["channel"]["id"].as_str().unwrap();
+    team.call("conversations.join", token, &format!("channel={yard}"));
+    team.cluster.wait_converged();
+    assert_eq!(events_before_message("yard", "first in yard"), format!("channel_created {JOIN}"));
 }

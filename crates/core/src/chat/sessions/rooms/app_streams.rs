@@ -15,7 +15,7 @@ use crate::bugs::bug;
 use crate::chat::access::{BanRemaining, removal_of};
 use crate::chat::{Chat, registers};
 use crate::node::Node;
-use crate::types::event::{Direct, Event, Mark, Msg, Nick};
+use crate::types::event::{Direct, Event, Join, Mark, Msg, Nick};
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::Now;
 use crate::wire::session::ClosedWhy;
@@ -35,6 +35,14 @@ fn reach_of(event: &Event) -> Option<Reach> {
 }
 
 impl Chat {
+    /// If an event is an app's join, opens the room in the app's event streams. This must run after
+    /// the event is applied and before it is delivered, so that the app receives its own join.
+    pub(crate) fn open_room_for_joining_app(&mut self, now: Now, event: &Event) {
+        if event.kind == Join::KIND && event.actor.is_app() {
+            self.extend_streams(now, event.actor, event.room);
+        }
+    }
+
     /// Recomputes the access of the attached apps, after an event is persisted and applied.
     pub(crate) fn review_apps_after(&mut self, node: &mut Node, now: Now, event: &Event) {
         if let Some(reach) = reach_of(event) {
