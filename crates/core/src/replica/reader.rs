@@ -4,16 +4,19 @@
 //! their formats need details that no request returns, such as when a room was created. The lookups
 //! here apply the same access rules, so a hidden room looks like one that doesn't exist.
 
+use std::cmp::Reverse;
+
 use super::{AppDirectory, Replica, RoomMilestones};
 use crate::chat::access::direct::check_can_converse;
 use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility_at, known_name};
+use crate::chat::features::profiles::visibility::Viewer;
 use crate::chat::registers;
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::imported_direct::is_group_direct;
 use crate::chat::state::ownership::owner;
 use crate::chat::state::rules::is_archived;
 use crate::types::id::{AccountId, RoomId};
-use crate::types::time::Now;
+use crate::types::time::{Key, Now};
 
 /// The server's state, as far as one account may know it at one moment. That account is the
 /// *reader*.
@@ -176,6 +179,43 @@ impl ReaderView<'_> {
     /// Whether a user is a member of a room. Returns `None` if the reader can't read its members.
     pub fn is_member(&self, room: RoomId, user: AccountId) -> Option<bool> {
         self.can_read(room).then(|| self.state().is_member(room, user))
+    }
+
+    /// The latest joins of a room's current members, newest first: at most `limit` of those between
+    /// two positions, which are both excluded. It has only members whom the reader can list, and
+    /// nothing from an import or from before the room's retention cutoff.
+    pub fn joins(
+        &self,
+        room: RoomId,
+        after: Key,
+        before: Key,
+        limit: usize,
+    ) -> Vec<(Key, AccountId)> {
+        if !self.can_read(room) {
+            return Vec::new();
+        }
+
+        let state = self.state();
+        let cutoff_ms = state.cutoff_ms(room);
+        let mut viewer =
+            Viewer::new(&self.replica.chat, &self.replica.node, self.now_ms, self.reader);
+        let mut joins = Vec::new();
+        for member in state.members(room) {
+            let Some((key, _)) = state.membership(room, member) else { continue };
+            let is_in_range = after < key && key < before && key.hlc.ms() > cutoff_ms;
+            if is_in_range
+                && !key.origin.is_import()
+                && !state.is_visitor(member)
+                && !state.hides_user(self.reader, member)
+                && viewer.sees_in_member_list(room, member)
+            {
+                joins.push((key, member));
+            }
+        }
+
+        joins.sort_unstable_by_key(|(key, _)| Reverse(*key));
+        joins.truncate(limit);
+        joins
     }
 
     /// The other user in a direct conversation of the reader. Returns `None` for any other room.

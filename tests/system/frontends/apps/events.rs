@@ -147,6 +147,23 @@ fn bots_and_joins_have_subtypes(team: &Team, recorder: &Recorder) {
     let after_join = format!("channel=ops&oldest={}", messages[3]["ts"].as_str().unwrap());
     let newer = team.call("conversations.history", token, &after_join);
     assert_eq!(newer["messages"], json!(messages[..3]));
+
+    // The join has the same timestamp as its event, by which it can be selected.
+    let join_ts = messages[3]["ts"].as_str().unwrap();
+    recorder.find(&[("/subtype", "channel_join"), ("/ts", join_ts)]);
+    let only_join = format!("channel=ops&oldest={join_ts}&latest={join_ts}&inclusive=true");
+    let selected = team.call("conversations.history", token, &only_join);
+    assert_eq!(selected["messages"], json!([messages[3]]));
+
+    // Pages neither skip nor repeat a join.
+    let mut cursor = String::new();
+    for (nth, message) in messages.iter().enumerate() {
+        let page =
+            team.call("conversations.history", token, &format!("channel=ops&limit=1{cursor}"));
+        assert_eq!(page["messages"], json!([message]));
+        assert_eq!(page["has_more"], nth + 1 < messages.len());
+        cursor = format!("&cursor={}", page["response_metadata"]["next_cursor"].as_str().unwrap());
+    }
 }
 
 fn own_joins_precede_messages(team: &Team, recorder: &Recorder) {

@@ -100,7 +100,9 @@ pub(super) async fn to_slack_events(
     };
     let Some(mut slack_event) = converted else { return Ok(Vec::new()) };
 
-    let join_message = objects::join_message(event, team).map(|mut message| {
+    let is_room_join = event.kind == Join::KIND && !room.is_conversation();
+    let join_message = is_room_join.then(|| {
+        let mut message = objects::join_message(event.actor, event.hlc, team);
         message["channel"] = channel.as_str().into();
         message["channel_type"] = channel_type.into();
         message["event_ts"] = message["ts"].clone();

@@ -8,17 +8,24 @@
 //! [`Selection`]: entries from oldest to newest, and a flag `more` that says whether older ones
 //! exist. It can take several stored pages to fill one page for the app. The app's cursor for its
 //! next page is the position of the last message that it got.
+//!
+//! A stored timeline has only messages. The `channel_join` messages of a history are made from the
+//! room's member list, which has the position of each member's latest join.
+
+use std::cmp::Reverse;
 
 use chatty_core::chat::features::timeline::read_messages::Selection;
+use chatty_core::id::AccountId;
 use chatty_core::session::{Line, PAGE_LINES_MAX};
 use chatty_core::types::message::MessageRef;
 use chatty_core::types::time::{Hlc, Key};
 use serde_json::{Value, json};
 
 use super::super::call::{Call, Conversation};
+use super::super::lookup::inspect_as;
 use super::super::parameters::Position;
 use super::ids::{self, find_channel, find_message};
-use super::objects::{Reader, join_ts};
+use super::objects::{Reader, join_message, join_ts};
 use super::{Arguments, Client, Outcome, SlackError};
 
 /// The most replies that one call reads. Slack's pages of a thread start with the oldest reply, but
@@ -81,50 +88,85 @@ async fn bound(
 
     // A message's position may be later than its timestamp. So if a message has this timestamp, its
     // position is the bound. Otherwise the bound is the first position at that time.
-    let key = match find_message(call, conversation, &ts).await {
-        Ok((_, entry)) if arguments.flag("inclusive") => {
-            Key { seq: entry.key().seq.saturating_add_signed(outward_step), ..entry.key() }
-        }
-        Ok((_, entry)) => entry.key(),
+    let start_of = |unix_ms| Key { hlc: Hlc::at_ms(unix_ms), ..Key::MIN };
+    let exact = match find_message(call, conversation, &ts).await {
+        Ok((_, entry)) => Some(entry.key()),
         Err(SlackError(error)) if error.code == "message_not_found" => {
-            Key { hlc: Hlc::at_ms(unix_ms), ..Key::MIN }
+            let oldest = start_of(unix_ms);
+            let latest = start_of(unix_ms.saturating_add(1));
+            let joins =
+                read_joins(call, conversation, Bounds { oldest, latest }, usize::MAX).await?;
+            joins.into_iter().find(|(key, user)| join_ts(*user, key.hlc) == ts).map(|(key, _)| key)
         }
         Err(error) => return Err(error),
     };
-    Ok(Some(key))
+
+    Ok(Some(match exact {
+        Some(key) if arguments.flag("inclusive") => {
+            Key { seq: key.seq.saturating_add_signed(outward_step), ..key }
+        }
+        Some(key) => key,
+        None => start_of(unix_ms),
+    }))
 }
 
-/// The response with these entries as Slack's messages, and with a cursor if more follow.
-async fn page_response(
+/// The positions and users of the newest `limit` joins within the bounds, newest first.
+async fn read_joins(
+    call: &Call,
+    conversation: &Conversation,
+    Bounds { oldest, latest }: Bounds,
+    limit: usize,
+) -> Result<Vec<(Key, AccountId)>, SlackError> {
+    let room = conversation.id;
+    if room.is_conversation() {
+        return Ok(Vec::new());
+    }
+
+    let joins = inspect_as(&call.gateway, call.account(), move |view| {
+        view.joins(room, oldest, latest, limit)
+    });
+    Ok(joins.await?)
+}
+
+/// One of Slack's messages, with its position.
+type PageItem = (Key, Value);
+
+/// Converts entries into Slack's messages.
+async fn page_items(
     client: &Client,
     call: &Call,
     conversation: &Conversation,
     entries: &[Line],
-    has_more: bool,
-) -> Outcome {
+) -> Result<Vec<PageItem>, SlackError> {
     let reader = Reader::new(client, call, conversation.id).await?;
-    let messages: Vec<_> =
-        entries.iter().filter_map(|entry| reader.message(&entry.event)).collect();
-    let next_cursor = match entries.last() {
-        Some(last) if has_more => last.key().to_string(),
+    let items =
+        entries.iter().filter_map(|entry| Some((entry.key(), reader.message(&entry.event)?)));
+    Ok(items.collect())
+}
+
+/// The response with these messages, and with a cursor if more follow.
+fn page_response(items: Vec<PageItem>, has_more: bool) -> Value {
+    let next_cursor = match items.last() {
+        Some((key, _)) if has_more => key.to_string(),
         _ => String::new(),
     };
-    Ok(json!({
+    let messages: Vec<_> = items.into_iter().map(|(_, message)| message).collect();
+    json!({
         "messages": messages,
         "has_more": has_more,
         "response_metadata": { "next_cursor": next_cursor },
-    }))
+    })
 }
 
 /// `conversations.history`: returns a page of a conversation's messages, newest first.
 pub(super) async fn history(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let Bounds { oldest, latest } = bounds(call, &conversation, arguments).await?;
-    let mut before = parse_cursor(arguments)?.unwrap_or(latest);
+    let latest = parse_cursor(arguments)?.unwrap_or(latest);
     let limit = arguments.limit(PAGE_LINES_MAX);
 
-    // Read backwards in time until the app's page is full. Entries that Slack's history doesn't
-    // have here, such as leaves and topics, don't count.
+    // Read backwards in time until the app's page is full.
+    let mut before = latest;
     let mut entries = Vec::new();
     let mut has_more = true;
     while has_more && entries.len() < limit as usize {
@@ -134,20 +176,26 @@ pub(super) async fn history(client: &Client, call: &mut Call, arguments: &Argume
         has_more = stored.more && before > oldest;
 
         for entry in stored.lines.into_iter().rev() {
-            // A join's timestamp leads to no exact position, so `oldest` may not have excluded it.
-            let is_join = join_ts(&entry.event).is_some_and(|ts| {
-                arguments.flag("inclusive") || Some(ts) != arguments.text("oldest")
-            });
-            let is_message = entry.identity().is_some() || is_join;
-            if is_message && entry.key() > oldest {
+            if entry.identity().is_some() && entry.key() > oldest {
                 entries.push(entry);
             }
         }
     }
 
-    has_more |= entries.len() > limit as usize;
-    entries.truncate(limit as usize);
-    page_response(client, call, &conversation, &entries, has_more).await
+    let limit = limit as usize;
+    has_more |= entries.len() > limit;
+    entries.truncate(limit);
+    let mut items = page_items(client, call, &conversation, &entries).await?;
+
+    // One more join than the page holds shows that another page follows.
+    let joins = read_joins(call, &conversation, Bounds { oldest, latest }, limit + 1).await?;
+    let team = ids::team_id(call);
+    items.extend(joins.into_iter().map(|(key, user)| (key, join_message(user, key.hlc, &team))));
+    items.sort_by_key(|(key, _)| Reverse(*key));
+
+    has_more |= items.len() > limit;
+    items.truncate(limit);
+    Ok(page_response(items, has_more))
 }
 
 /// `conversations.replies`: returns a page of a thread, oldest first. The first page starts with
@@ -172,7 +220,8 @@ pub(super) async fn replies(client: &Client, call: &mut Call, arguments: &Argume
 
     let has_more = entries.len() > limit;
     entries.truncate(limit);
-    let mut response = page_response(client, call, &conversation, &entries, has_more).await?;
+    let items = page_items(client, call, &conversation, &entries).await?;
+    let mut response = page_response(items, has_more);
 
     if is_first_page
         && is_root_deleted

@@ -10,13 +10,14 @@
 //! message.
 
 use chatty_archive::slack::{reaction_name, read_back, to_mrkdwn};
-use chatty_core::event::{Body, Event, Join};
+use chatty_core::event::{Body, Event};
 use chatty_core::id::{AccountId, Mid, RoomId};
 use chatty_core::types::button::Button;
 use chatty_core::types::file::Attachment;
 use chatty_core::types::layout::Layout;
 use chatty_core::types::mentioned::MentionedUsers;
 use chatty_core::types::message::Reaction;
+use chatty_core::types::time::Hlc;
 use serde_json::{Value, json};
 
 use super::super::call::Call;
@@ -56,29 +57,25 @@ const fn is_bot_message(author: AccountId, mid: Mid) -> bool {
     author.is_webhook() || (author.is_app() && mid.bits() as u32 == BOT_MESSAGE_MARK)
 }
 
-/// The timestamp of the `channel_join` message for an event, or `None` if it has no such message.
-pub(super) fn join_ts(event: &Event) -> Option<String> {
-    if event.kind != Join::KIND || event.room.is_conversation() {
-        return None;
-    }
-
+/// The timestamp of the `channel_join` message of a user who joined at the time `joined_at`.
+pub(super) fn join_ts(user: AccountId, joined_at: Hlc) -> String {
     // Several joins can come from one request, so the event's own ID may not tell them apart.
-    let random = xxhash_rust::xxh3::xxh3_128(&event.actor.to_bytes());
-    Some(ts(Mid::at(event.hlc.ms(), random)))
+    let random = xxhash_rust::xxh3::xxh3_128(&user.to_bytes());
+    ts(Mid::at(joined_at.ms(), random))
 }
 
 /// The `channel_join` message for a join. It has no `bot_id`, even if an app has joined.
-pub(super) fn join_message(event: &Event, team: &str) -> Option<Value> {
-    let ts = join_ts(event)?;
-    let user = user_id(event.actor);
-    Some(json!({
+pub(super) fn join_message(user: AccountId, joined_at: Hlc, team: &str) -> Value {
+    let ts = join_ts(user, joined_at);
+    let user = user_id(user);
+    json!({
         "type": "message",
         "subtype": "channel_join",
         "text": format!("<@{user}> has joined the channel"),
         "user": user,
         "ts": ts,
         "team": team,
-    }))
+    })
 }
 
 /// Starts a message's object, with the keys that identify the message and its author. The caller
@@ -160,12 +157,8 @@ impl Reader {
         Ok(Self { origin: client.origin.clone(), team: ids::team_id(call), room: name })
     }
 
-    /// Converts a message or a join. Returns `None` for any other event.
+    /// Converts a message. Returns `None` for any other event.
     pub(super) fn message(&self, event: &Event) -> Option<Value> {
-        if event.kind == Join::KIND {
-            return join_message(event, &self.team);
-        }
-
         let mut message = message_base(event.actor, event.mid, &self.team);
         if is_bot_message(event.actor, event.mid) {
             match event.body() {
