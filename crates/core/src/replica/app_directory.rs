@@ -5,7 +5,8 @@
 
 use std::fmt;
 
-use super::{Replica, RoomMilestones};
+use super::reader::visible_roles;
+use super::{ChatRoles, Replica, RoomMilestones};
 use crate::chat::Chat;
 use crate::chat::access::{
     DirectoryVisibility, Permission, directory_visibility, is_public, is_removed,
@@ -89,6 +90,11 @@ impl AppDirectory<'_> {
     pub fn profile(&mut self, user: AccountId) -> Option<UserProfile> {
         let is_hidden = self.chat.state.hides_user(self.app, user);
         (!is_hidden).then(|| self.viewer.profile(user))
+    }
+
+    /// A user's roles in the chat, or `None` if the app may not know them.
+    pub fn roles(&self, user: AccountId) -> Option<ChatRoles> {
+        visible_roles(&self.chat.state, self.app, user)
     }
 
     /// What has happened to one of [`Self::users`] in the events that `seen` doesn't cover.

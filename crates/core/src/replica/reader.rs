@@ -250,12 +250,20 @@ impl ReaderView<'_> {
     /// A user's roles in the chat. Only administrators can list those, so this returns `None` unless
     /// the reader is one, or is an app whose responsible user is one.
     pub fn roles(&self, user: AccountId) -> Option<ChatRoles> {
-        let state = self.state();
-        let person = state.person_behind(self.reader).unwrap_or(self.reader);
-        let is_allowed = state.can_administer(person) && !state.can_only_post(self.reader);
-        is_allowed.then(|| ChatRoles {
-            can_administer: state.can_administer(user),
-            is_owner: owner(state) == Some(user),
-        })
+        visible_roles(self.state(), self.reader, user)
     }
+}
+
+/// See [`ReaderView::roles`].
+pub(super) fn visible_roles(
+    state: &ReplicatedState,
+    reader: AccountId,
+    user: AccountId,
+) -> Option<ChatRoles> {
+    let person = state.person_behind(reader).unwrap_or(reader);
+    let is_allowed = state.can_administer(person) && !state.can_only_post(reader);
+    is_allowed.then(|| ChatRoles {
+        can_administer: state.can_administer(user),
+        is_owner: owner(state) == Some(user),
+    })
 }

@@ -102,6 +102,7 @@ fn app_learns_of_users_and_rooms_before_it_needs_them() {
     bob.ok(&["nick", "rob"]);
     first.find(&[("/type", "user_change"), ("/user/name", "rob")]);
 
+    users_have_roles(&team, &first);
     bots_and_joins_have_subtypes(&team, &first);
     own_joins_precede_messages(&team, &first);
     assert!(!first.output().contains("hidden-"), "{}", first.output());
@@ -198,4 +199,20 @@ fn own_joins_precede_messages(team: &Team, recorder: &Recorder) {
     team.call("conversations.join", token, &format!("channel={yard}"));
     team.cluster.wait_converged();
     assert_eq!(events_before_message("yard", "first in yard"), format!("channel_created {JOIN}"));
+}
+
+fn users_have_roles(team: &Team, recorder: &Recorder) {
+    let joined = recorder.event(recorder.team_join("bob"));
+    assert_eq!([&joined["user"]["is_admin"], &joined["user"]["is_owner"]], [false, false]);
+
+    team.ann.ok(&["admin", "add", "rob"]);
+    eventually("the new administrator", LONG, || {
+        let output = recorder.output();
+        let is_announced = output.lines().any(|line| {
+            let event: Value = serde_json::from_str(line).unwrap_or_default();
+            let user = &event["user"];
+            event["type"] == "user_change" && user["name"] == "rob" && user["is_admin"] == true
+        });
+        is_announced.then_some(()).ok_or(output)
+    });
 }

@@ -19,7 +19,7 @@ use chatty_core::chat::features::profiles::UserProfile;
 use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::event::{Body, Join};
 use chatty_core::id::{AccountId, RoomId};
-use chatty_core::replica::{AppDirectory, ListedRoom, UserChange};
+use chatty_core::replica::{AppDirectory, ChatRoles, ListedRoom, UserChange};
 use chatty_core::session::Line;
 use chatty_core::types::vector::Vector;
 use serde_json::{Value, json};
@@ -65,12 +65,26 @@ pub(super) struct Directory {
     compared_to: Bound<AccountId>,
 }
 
-/// A hash of those parts of a profile that Slack's object for a user has.
-fn fingerprint(user: &UserProfile) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    (&user.nick, &user.name, &user.title, &user.time_zone, &user.status).hash(&mut hasher);
-    (user.is_deleted, user.is_external).hash(&mut hasher);
-    hasher.finish()
+/// What an app can see of a user.
+struct VisibleUser {
+    profile: UserProfile,
+    roles: Option<ChatRoles>,
+}
+
+impl VisibleUser {
+    fn read(visible: &mut AppDirectory<'_>, user: AccountId) -> Option<Self> {
+        Some(Self { profile: visible.profile(user)?, roles: visible.roles(user) })
+    }
+
+    /// A hash of those parts that Slack's object for a user has.
+    fn fingerprint(&self) -> u64 {
+        let user = &self.profile;
+        let mut hasher = DefaultHasher::new();
+        (&user.nick, &user.name, &user.title, &user.time_zone, &user.status).hash(&mut hasher);
+        (user.is_deleted, user.is_external).hash(&mut hasher);
+        self.roles.map(|roles| (roles.can_administer, roles.is_owner)).hash(&mut hasher);
+        hasher.finish()
+    }
 }
 
 /// Adds a user to a set of at most [`RECENT_MAX`]. Returns whether they were missing.
@@ -132,8 +146,8 @@ impl Directory {
             let seen = Arc::clone(seen);
             let found = self.read(move |visible| {
                 let users = batch.into_iter().filter_map(|user| {
-                    let profile = visible.profile(user)?;
-                    Some((user, fingerprint(&profile), visible.user_change(user, &seen)))
+                    let hash = VisibleUser::read(visible, user)?.fingerprint();
+                    Some((user, hash, visible.user_change(user, &seen)))
                 });
                 users.collect::<Vec<_>>()
             });
@@ -180,21 +194,24 @@ impl Directory {
         found.await?.ok_or_else(|| SlackError::new("closed", "the app gets no events"))
     }
 
-    async fn profiles(&self, accounts: &[AccountId]) -> Result<Vec<UserProfile>, SlackError> {
+    async fn profiles(&self, accounts: &[AccountId]) -> Result<Vec<VisibleUser>, SlackError> {
         let mut profiles = Vec::new();
         for batch in accounts.chunks(BATCH_SIZE) {
             let batch = batch.to_vec();
             let found = self.read(move |visible| {
-                batch.into_iter().filter_map(|user| visible.profile(user)).collect::<Vec<_>>()
+                batch
+                    .into_iter()
+                    .filter_map(|user| VisibleUser::read(visible, user))
+                    .collect::<Vec<_>>()
             });
             profiles.extend(found.await?);
         }
         Ok(profiles)
     }
 
-    fn user_event(&self, kind: &str, user: UserProfile, now_ms: u64) -> Announcement {
-        let subject = user.account.bits();
-        let user = users::object(&self.team, user);
+    fn user_event(&self, kind: &str, user: VisibleUser, now_ms: u64) -> Announcement {
+        let subject = user.profile.account.bits();
+        let user = users::object(&self.team, user.profile, user.roles);
         let slack_event = json!({ "type": kind, "user": user, "cache_ts": now_ms / 1000 });
         Announcement::new(subject, now_ms, slack_event)
     }
@@ -209,8 +226,9 @@ impl Directory {
 
         let mut news = Vec::new();
         for user in self.profiles(&accounts).await? {
-            let earlier = Arc::make_mut(&mut self.users).insert(user.account, fingerprint(&user));
-            let is_known = earlier.is_some() || self.strangers.remove(&user.account);
+            let account = user.profile.account;
+            let earlier = Arc::make_mut(&mut self.users).insert(account, user.fingerprint());
+            let is_known = earlier.is_some() || self.strangers.remove(&account);
             let kind = if is_known { "user_change" } else { "team_join" };
             news.push(self.user_event(kind, user, now_ms));
         }
@@ -268,9 +286,10 @@ impl Directory {
 
         let mut changes = Vec::new();
         for user in self.profiles(&batch).await? {
-            let hash = fingerprint(&user);
-            if self.users.get(&user.account) != Some(&hash) {
-                Arc::make_mut(&mut self.users).insert(user.account, hash);
+            let account = user.profile.account;
+            let hash = user.fingerprint();
+            if self.users.get(&account) != Some(&hash) {
+                Arc::make_mut(&mut self.users).insert(account, hash);
                 changes.push(self.user_event("user_change", user, now_ms));
             }
         }

@@ -11,6 +11,7 @@ use chatty_archive::slack::reaction_name;
 use chatty_core::chat::features::members::user_groups::{ListUserGroups, UserGroup};
 use chatty_core::chat::features::profiles::{GetProfiles, PROFILES_MAX, SearchPeople, UserProfile};
 use chatty_core::id::AccountId;
+use chatty_core::replica::ChatRoles;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::Serialize;
@@ -107,6 +108,16 @@ struct Roles {
     is_primary_owner: bool,
 }
 
+impl From<ChatRoles> for Roles {
+    fn from(roles: ChatRoles) -> Self {
+        Self {
+            is_admin: roles.can_administer,
+            is_owner: roles.is_owner,
+            is_primary_owner: roles.is_owner,
+        }
+    }
+}
+
 /// Slack's object for the profile within a [`User`].
 #[derive(Default, Serialize)]
 struct Profile {
@@ -193,8 +204,9 @@ impl User {
 }
 
 /// Slack's object for a user, as an event has it.
-pub(super) fn object(team: &str, user: UserProfile) -> Value {
-    json!(User::in_team(team, user))
+pub(super) fn object(team: &str, user: UserProfile, roles: Option<ChatRoles>) -> Value {
+    let user = User { roles: roles.map(Roles::from), ..User::in_team(team, user) };
+    json!(user)
 }
 
 /// Converts profiles, and adds the users' roles.
@@ -205,14 +217,10 @@ async fn with_roles(call: &Call, profiles: Vec<UserProfile>) -> Result<Vec<User>
     })
     .await?;
 
-    let users = profiles.into_iter().zip(all_roles).map(|(profile, roles)| {
-        let roles = roles.map(|roles| Roles {
-            is_admin: roles.can_administer,
-            is_owner: roles.is_owner,
-            is_primary_owner: roles.is_owner,
-        });
-        User { roles, ..User::new(call, profile) }
-    });
+    let users = profiles
+        .into_iter()
+        .zip(all_roles)
+        .map(|(profile, roles)| User { roles: roles.map(Roles::from), ..User::new(call, profile) });
     Ok(users.collect())
 }
 
