@@ -1393,6 +1393,8 @@ is_deleted: boolean,
 has_paused_notifications: boolean,
 /** Whether they are an external member. Show it beside their name. */
 is_external: boolean,
+/** Whether it is an app. Show it beside its name. */
+is_app: boolean,
 };
 
 export type ProfileStatus = {

@@ -379,6 +379,7 @@ fn render_profile(profile: &UserProfile, session: &Session) -> Profile {
         photo: photo.map(|image| image.to_string()),
         is_name_ambiguous: profile.is_name_ambiguous,
         is_imported: account.is_imported(),
+        is_app: account.is_app(),
         is_deleted: profile.is_deleted,
         is_external: profile.is_external,
         has_paused_notifications: profile

@@ -41,6 +41,7 @@ export const profile = (nick: string): Profile => ({
   ...{ is_name_ambiguous: false, is_imported: false, is_online: true, is_deleted: false },
   has_paused_notifications: false,
   is_external: false,
+  is_app: false,
 });
 
 // A test's entries must not share IDs with those that its page has made.

@@ -68,6 +68,8 @@ pub struct Profile {
     pub has_paused_notifications: bool,
     /// Whether they are an external member. Show it beside their name.
     pub is_external: bool,
+    /// Whether it is an app. Show it beside its name.
+    pub is_app: bool,
 }
 
 impl Profile {

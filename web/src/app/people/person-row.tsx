@@ -5,6 +5,7 @@ import { t } from "../../i18n";
 import type { PeopleSearch, Profile } from "../../types";
 import { Avatar } from "../components/avatar";
 import { ExternalTag } from "../external/external-tag";
+import { tagText } from "./names";
 import { StatusEmoji } from "./status";
 
 /** `@cid · Chief engineer`. */
@@ -26,6 +27,8 @@ export function PersonRow({ person }: { person: Profile }): JSX.Element {
       <span class="person-text">
         <span class="person-line">
           <bdi>{person.name || person.nick}</bdi>
+          {person.is_app && " "}
+          {person.is_app && <small class="tag">{tagText("app")}</small>}
           <ExternalTag profile={person} /> {person.status && <StatusEmoji {...person.status} />}
         </span>{" "}
         <HandleAndTitle {...person} />

@@ -105,6 +105,14 @@ test("a blocked user can be found in the directory and unblocked", async () => {
   );
 });
 
+test("the directory tags apps", async () => {
+  const page = await open("people=");
+  const profiles = { ann: blankProfile("ann"), deploy: { ...blankProfile("deploy"), is_app: true } };
+  const searches = { "": { nicks: ["ann", "deploy"], has_more: false } };
+  await update(page, { people: { profiles, searches } });
+  await expect.poll(() => page.locator(".person-line").allTextContents()).toEqual(["ann ", "deploy app "]);
+});
+
 test("the directory pages and searches", async () => {
   const page = await open("people=");
   const nicks = Array.from({ length: 67 }, (_, nth) => `sailor${String(nth)}`);
