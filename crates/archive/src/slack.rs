@@ -6,6 +6,7 @@
 //! coloured bar. A payload is either flattened to Markdown, or turned into a layout for clients.
 //!
 //! - `mrkdwn.rs`: converts Slack's markup, *mrkdwn*, to chatty's Markdown
+//! - `mention_bounds.rs`: keeps a mention apart from the text that touches it
 //! - `to_mrkdwn.rs`: converts the other way
 //! - `layout.rs`: flattens blocks and attachments to text
 //! - `blocks.rs`, `controls.rs`: convert blocks and attachments to layouts that clients draw
@@ -27,6 +28,7 @@ pub(crate) mod emoji;
 pub(crate) mod export;
 mod files;
 mod layout;
+mod mention_bounds;
 mod message_text;
 mod mrkdwn;
 mod rich_text;
@@ -108,5 +110,7 @@ fn is_within(part: &str, whole: &str) -> bool {
 mod budget_tests;
 #[cfg(test)]
 mod growth_tests;
+#[cfg(test)]
+mod mention_tests;
 #[cfg(test)]
 mod tests;

@@ -14,6 +14,7 @@ use super::blocks::{Drawing, Surface};
 use super::budget::{OverBudget, check_budget};
 use super::controls::Directory;
 use super::layout::{UNKNOWN_ELEMENT, join, marked, with_status_sign};
+use super::mention_bounds::WORD_JOINER;
 use super::mrkdwn::{Converter, link, protect_unstyled};
 use super::{converter_names, is_within};
 
@@ -126,7 +127,9 @@ fn mentions(markdown: &str) -> BTreeSet<String> {
     // A backtick without a partner starts no code, so the last piece always counts.
     let (closed, last_piece) = markdown.rsplit_once('`').unwrap_or(("", markdown));
     let outside_code = closed.split('`').step_by(2).chain([last_piece]);
-    outside_code.flat_map(str::split_whitespace).filter_map(mention_in).collect()
+    let words =
+        outside_code.flat_map(|piece| piece.split(|c: char| c.is_whitespace() || c == WORD_JOINER));
+    words.filter_map(mention_in).collect()
 }
 
 /// The `@name` in a word, without the punctuation around it. An email address or a URL has none.

@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::budget::OutputBudget;
 use super::emoji;
+use super::mention_bounds::{enclosed, separate, without_markers};
 
 /// Opens and closes a code block.
 const FENCE: &str = "```";
@@ -116,7 +117,7 @@ impl<'a> Converter<'a> {
             emphasis.observe(out.len(), previous, c, next);
             out.push(c);
         }
-        convert_block_quote(emphasis.double_paired_marks(&out))
+        convert_block_quote(separate(emphasis.double_paired_marks(&out)))
     }
 
     /// Converts only the references that mention a user, group or channel or give a date, in a text
@@ -143,7 +144,7 @@ impl<'a> Converter<'a> {
             out += &rest[..length];
             rest = &rest[length..];
         }
-        out + rest
+        separate(out + rest)
     }
 
     /// Converts the code span or block at the start of `text`, which must start with a backtick.
@@ -180,7 +181,7 @@ impl<'a> Converter<'a> {
             // A `<` that starts no reference is copied.
             let token = reference.unwrap_or_else(|| Token { converted: "<".into(), length: 1 });
             out += &unescape(&code[..at]);
-            out += &token.converted;
+            out += &without_markers(&token.converted);
             code = &code[at + token.length..];
         }
         out + &unescape(code)
@@ -210,8 +211,8 @@ impl<'a> Converter<'a> {
                 self.date(seconds.and_then(|seconds| seconds.parse().ok()))
             }
             ("!", command) if command.starts_with("date^") => label,
-            ("!", command @ ("here" | "channel" | "everyone")) => format!("@{command}"),
-            ("!", "group") => "@channel".to_owned(),
+            ("!", command @ ("here" | "channel" | "everyone")) => enclosed(&format!("@{command}")),
+            ("!", "group") => enclosed("@channel"),
             // "Subteam" is Slack's word for a user group.
             ("!", command) if command.starts_with("subteam^") => {
                 self.group_mention(&command["subteam^".len()..], &label)
@@ -315,27 +316,27 @@ impl<'a> Converter<'a> {
     }
 
     /// Converts the mention of a user, and adds a known user to `mentions`. `label` may be empty,
-    /// and is used only if the ID is unknown.
+    /// and is used only if the ID is unknown. The result is [`enclosed`], as a group's is.
     pub(super) fn user_mention(&mut self, id: &str, label: &str) -> String {
         match self.names.users.get(id) {
             Some(name) => {
                 self.mentions.push(id.to_owned());
-                format!("@{name}")
+                enclosed(&format!("@{name}"))
             }
-            None if label.is_empty() => format!("@{id}"),
-            None => format!("@{label}"),
+            None if label.is_empty() => enclosed(&format!("@{id}")),
+            None => enclosed(&format!("@{label}")),
         }
     }
 
     /// Converts the mention of a user group. Unlike a user's label, a group's has its own `@`.
     pub(super) fn group_mention(&mut self, id: &str, label: &str) -> String {
         match self.names.users.get(id) {
-            Some(name) => format!("@{name}"),
+            Some(name) => enclosed(&format!("@{name}")),
             None if label.is_empty() => {
                 self.notes.insert("user group shown as @group, because the export lacks its name");
-                "@group".to_owned()
+                enclosed("@group")
             }
-            None => label.to_owned(),
+            None => enclosed(label),
         }
     }
 

@@ -16,6 +16,7 @@
 use serde_json::Value;
 
 use super::layout::{UNKNOWN_ELEMENT, join, marked};
+use super::mention_bounds::{WORD_JOINER, enclosed, separate, without_markers};
 use super::mrkdwn::{Converter, link, protect_unstyled};
 use super::{emoji, first_text, letters, list, text};
 
@@ -24,9 +25,6 @@ const INDENT_MAX: u64 = 8;
 /// Slack's name for each style, with its Markdown mark. The innermost mark comes first.
 const STYLES: [(&str, &str); 4] =
     [("code", "`"), ("italic", "_"), ("bold", "**"), ("strike", "~~")];
-
-/// An invisible character that is not a letter. It separates Markdown's marks from what they touch.
-const WORD_JOINER: char = '\u{2060}';
 
 /// The Markdown marks for a span's styles.
 fn marks_of(span: &Value) -> impl Iterator<Item = &'static str> {
@@ -148,7 +146,7 @@ impl Converter<'_> {
         let mut code = String::new();
         for span in list(element, "elements") {
             match first_text(span, &["text", "url"]) {
-                "" => code.push_str(&self.span(span)),
+                "" => code.push_str(&without_markers(&self.span(span))),
                 typed => code.push_str(typed),
             }
         }
@@ -163,6 +161,11 @@ impl Converter<'_> {
 
     /// Converts the spans of a paragraph.
     pub(super) fn spans(&mut self, paragraph: &Value) -> String {
+        separate(self.joined_spans(paragraph))
+    }
+
+    /// Like [`Self::spans`], but leaves the mentions [`enclosed`].
+    fn joined_spans(&mut self, paragraph: &Value) -> String {
         let spans = list(paragraph, "elements");
         (0..spans.len()).map(|at| self.styled_span(spans, at)).collect()
     }
@@ -200,7 +203,7 @@ impl Converter<'_> {
             "channel" => self.channel_mention(text(span, "channel_id"), ""),
             "usergroup" => self.group_mention(text(span, "usergroup_id"), ""),
             // A mention of the whole room, such as `@here`.
-            "broadcast" => format!("@{}", text(span, "range")),
+            "broadcast" => enclosed(&format!("@{}", text(span, "range"))),
             "date" if label.is_empty() => self.date(span["timestamp"].as_i64()),
             "emoji" => {
                 self.declare_emoji(span);
@@ -210,7 +213,7 @@ impl Converter<'_> {
                     None => self.emoji(name),
                 }
             }
-            _ if span["elements"].is_array() => self.spans(span),
+            _ if span["elements"].is_array() => self.joined_spans(span),
             // A link, or any other span that has a label or a URL.
             _ => match link(label, text(span, "url")) {
                 shown if shown.is_empty() => self.leave_out(UNKNOWN_ELEMENT),

@@ -11,6 +11,8 @@
 //! there after all, in which case the character is ordinary text. To keep the work linear, no such
 //! function searches beyond the next place where it would be called again.
 
+use super::mention_bounds::WORD_JOINER;
+
 /// The most characters after an `@` that are tried as a name. A nickname is much shorter.
 const NAME_CHARS_MAX: usize = 64;
 
@@ -39,6 +41,8 @@ pub fn to_mrkdwn(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> String
             '`' => code(rest),
             '[' => link(rest),
             '@' if starts_word => mention(rest, user_id),
+            WORD_JOINER => mention(&rest[c.len_utf8()..], user_id)
+                .map(|token| Token { length: c.len_utf8() + token.length, ..token }),
             'h' if starts_word => bare_url(rest),
             '*' | '~' if starts_word => emphasis(rest, user_id),
             _ => None,
@@ -96,7 +100,7 @@ fn longest_name(text: &str) -> &str {
     let mut end = 0;
     for c in text.chars().take(NAME_CHARS_MAX) {
         let starts_mention = c == '@' && !text[..end].ends_with(char::is_alphanumeric);
-        if c.is_whitespace() || starts_mention {
+        if c.is_whitespace() || c == WORD_JOINER || starts_mention {
             break;
         }
         end += c.len_utf8();
@@ -110,7 +114,10 @@ fn mention(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> Option<Token
     // Punctuation may follow a name or be part of it, so try the longest candidate first. For
     // `@ann's,` the candidates are `ann's,` then `ann's` and then `ann`.
     loop {
-        let length = "@".len() + name.len();
+        // A reference needs nothing to separate it from the text after it.
+        let end = "@".len() + name.len();
+        let length =
+            if text[end..].starts_with(WORD_JOINER) { end + WORD_JOINER.len_utf8() } else { end };
         if let Some(id) = user_id(name) {
             return Some(Token { converted: format!("<@{id}>"), length });
         }
