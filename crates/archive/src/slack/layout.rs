@@ -198,7 +198,7 @@ impl Converter<'_> {
     /// Converts a message's `text`, which is mrkdwn unless the message switches that off.
     pub(super) fn main_text(&mut self, message: &Value) -> String {
         if message["mrkdwn"] == false {
-            self.plain_text(text(message, "text"))
+            self.plain_text_with_mentions(text(message, "text"))
         } else {
             self.field(message, "text")
         }

@@ -41,6 +41,22 @@ fn an_app_reads_a_separated_mention_as_it_wrote_it() {
     assert_eq!(to_mrkdwn(&stored, &|name| (name == "bob").then(|| "U1".into())), written);
 }
 
+#[test]
+fn mentions_are_resolved_in_a_text_without_markup() {
+    for (text, expected) in [
+        ("<@U1> <#C1> <!subteam^S1> <!here>", "@bob #general @ops @here"),
+        ("*a* <https://a.test|b> &lt;@U1&gt; <@U1>", "`*a*` <https://a.test|b> <@U1> @bob"),
+        ("*<@U1>*", "`*`@bob`*`"),
+        ("cc<@U1>s", "cc\u{2060}@bob\u{2060}s"),
+    ] {
+        assert_eq!(text_of(&json!({ "text": text, "mrkdwn": false })), expected);
+    }
+
+    let blocks = json!([{ "type": "section", "text": { "type": "mrkdwn", "text": "Down" } }]);
+    let payload = json!({ "text": "<@U1>", "mrkdwn": false, "blocks": blocks });
+    assert_eq!(text_of(&payload), "@bob\nDown");
+}
+
 proptest! {
     #![proptest_config(ProptestConfig {
         rng_seed: RngSeed::Fixed(105),

@@ -246,6 +246,42 @@ impl<'a> Converter<'a> {
         out
     }
 
+    /// Like [`Self::plain_text`], but also converts the references to users, groups and channels.
+    pub(super) fn plain_text_with_mentions(&mut self, text: &str) -> String {
+        let mut out = String::with_capacity(text.len());
+        let mut copied_until = 0;
+        for (at, _) in text.match_indices('<') {
+            let rest = &text[at..];
+            let is_mention = ["<@", "<#", "<!"].into_iter().any(|start| rest.starts_with(start))
+                && !rest.starts_with("<!date^");
+            if is_mention && let Some(token) = self.reference(rest, Surroundings::Text) {
+                out += &self.plain_text_beside_mention(&text[copied_until..at]);
+                out += &token.converted;
+                copied_until = at + token.length;
+            }
+        }
+        if copied_until == 0 {
+            return self.plain_text(text);
+        }
+
+        out += &self.plain_text_beside_mention(&text[copied_until..]);
+        separate(out)
+    }
+
+    /// Converts the plain text before or after a mention. Marks alone at either end become code,
+    /// because they could put the mention in italics or bold.
+    fn plain_text_beside_mention(&mut self, text: &str) -> String {
+        let mut out = String::new();
+        for (index, word) in text.split_inclusive(char::is_whitespace).enumerate() {
+            let is_at_edge = index == 0 || !word.ends_with(char::is_whitespace);
+            let is_only_marks = word.starts_with(is_mark) && word.trim_end().chars().all(is_mark);
+            let converted =
+                if is_at_edge && is_only_marks { as_code(word) } else { self.plain_text(word) };
+            out += &converted;
+        }
+        out
+    }
+
     /// Replaces the `:name:` codes in a text with their emoji.
     pub(super) fn with_emoji(&mut self, text: &str) -> String {
         let mut out = String::new();
