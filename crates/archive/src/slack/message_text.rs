@@ -93,8 +93,8 @@ fn labelled_line(field: &str) -> String {
     }
 }
 
-/// A link for a button that opens one, or a line for each checkbox or radio button. Other controls
-/// have no text.
+/// A link for a button that opens one, a line for each checkbox or radio button, or the initial
+/// value of a field for typing. Other controls have no text.
 fn control_text(control: &Control) -> String {
     match control.kind {
         ControlKind::Button if !control.url.is_empty() => link(&control.label, &control.url),
@@ -105,6 +105,12 @@ fn control_text(control: &Control) -> String {
             });
             join(lines, "\n")
         }
+        ControlKind::Text
+        | ControlKind::Multiline
+        | ControlKind::Integer
+        | ControlKind::Decimal
+        | ControlKind::Email
+        | ControlKind::Url => protect_unstyled(&control.initial.join("\n")),
         _ => String::new(),
     }
 }
@@ -183,6 +189,21 @@ mod tests {
         assert_eq!(text_of(&json!({ "blocks": blocks })), "**Title**");
     }
 
+    #[test]
+    fn the_initial_value_of_an_input_is_in_the_text() {
+        for (kind, value) in [
+            ("plain_text_input", "draft"),
+            ("number_input", "42"),
+            ("email_text_input", "bob@a.test"),
+            ("url_text_input", "https://a.test"),
+        ] {
+            let label = json!({ "type": "plain_text", "text": "Label" });
+            let element = json!({ "type": kind, "initial_value": value });
+            let blocks = json!([{ "type": "input", "label": label, "element": element }]);
+            assert_eq!(text_of(&json!({ "blocks": blocks })), format!("Label\n{value}"));
+        }
+    }
+
     /// Blocks in which each `WORD` is replaced with a different word.
     fn blocks() -> impl Strategy<Value = Vec<Value>> {
         let plain = json!({ "type": "plain_text", "text": "WORD" });
@@ -199,6 +220,7 @@ mod tests {
             json!({ "type": "context", "elements": [plain, image] }),
             json!({ "type": "actions", "elements": [button, boxes] }),
             json!({ "type": "input", "label": plain, "hint": plain, "element": boxes }),
+            json!({ "type": "input", "label": plain, "element": { "type": "plain_text_input", "initial_value": "WORD" } }),
             json!({ "type": "rich_text", "elements": [span] }),
             json!({ "type": "table", "rows": [[plain, plain]] }),
             json!({ "type": "future" }),
