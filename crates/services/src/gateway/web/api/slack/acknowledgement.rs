@@ -1,9 +1,10 @@
 //! Parses an app's acknowledgement of an interaction, within the budgets for any document, and has
 //! it handled. It arrives over a socket, or as the response from the app's request URL.
 
-use chatty_core::chat::features::apps::Interaction;
+use chatty_core::chat::features::apps::{AnswerForm, FormOutcome, Interaction};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use tokio_tungstenite::tungstenite::Error as SocketError;
 
 use super::{Client, SlackError, note_refusal, responses};
 use crate::gateway::web::budget::{Budget, JsonError};
@@ -14,6 +15,8 @@ pub(super) enum Acknowledgement {
     Envelope(String),
     /// The body of an HTTP response.
     Body(Vec<u8>),
+    /// An HTTP response whose body was too large to read.
+    OversizedBody,
 }
 
 /// The ID of the envelope that a socket's message acknowledges. The rest is skipped, not stored.
@@ -26,9 +29,45 @@ pub(super) fn envelope_id(message: &str) -> Option<String> {
     serde_json::from_str::<Envelope>(message).ok().map(|envelope| envelope.envelope_id)
 }
 
+/// Records it for the administrators if a socket fails because the app's message is too large. The
+/// message is never read, so it is unknown which user is waiting for it.
+pub(super) fn note_if_oversized(client: &Client, error: &SocketError) {
+    if !matches!(error, SocketError::Capacity(_)) {
+        return;
+    }
+
+    let client = client.clone();
+    tokio::spawn(async move {
+        let mut call = client.open().await?;
+        note_refusal(&mut call, "acknowledgement", Err(too_large())).await
+    });
+}
+
+fn too_large() -> SlackError {
+    SlackError::new("response_too_large", "send a shorter response")
+}
+
+fn parse_error(error: JsonError) -> SlackError {
+    let code = match error {
+        JsonError::Excess(_) => "response_too_complex",
+        JsonError::Malformed(_) => "invalid_json",
+    };
+    SlackError::new(code, error.to_string())
+}
+
+/// The response in an envelope's `payload`. A blank text or an empty list is no response.
+fn response_in(payload: Value) -> Result<Value, SlackError> {
+    match payload {
+        Value::Null | Value::Object(_) => Ok(payload),
+        Value::String(text) if text.trim().is_empty() => Ok(Value::Null),
+        Value::Array(items) if items.is_empty() => Ok(Value::Null),
+        _ => Err(SlackError::new("payload_not_an_object", "`payload` must be a JSON object")),
+    }
+}
+
 impl Acknowledgement {
-    /// Shows the app's response. If that can't be parsed, the interaction stays unacknowledged, and
-    /// the error is recorded for the administrators.
+    /// Shows the app's response. If that can't be parsed, the user is told, and the error is
+    /// recorded for the administrators.
     pub(super) async fn handle(
         self,
         client: &Client,
@@ -36,7 +75,7 @@ impl Acknowledgement {
     ) -> Result<(), SlackError> {
         let operation = match self {
             Self::Envelope(_) => "acknowledgement",
-            Self::Body(_) => "request URL",
+            Self::Body(_) | Self::OversizedBody => "request URL",
         };
         let share = client.share();
         let parsed = share.run(|| -> Result<_, SlackError> {
@@ -51,24 +90,26 @@ impl Acknowledgement {
             }
             Err(error) => {
                 let mut call = client.open().await?;
-                note_refusal(&mut call, operation, Err(error)).await?;
-                Ok(())
+                let noted = note_refusal(&mut call, operation, Err(error)).await;
+                let Interaction { user, id, .. } = *interaction;
+                call.feature(AnswerForm::new(user, id, FormOutcome::Unreadable)).await?;
+                noted.map(drop)
             }
         }
     }
 
     fn parse(self, budget: &mut Budget) -> Result<Value, SlackError> {
-        let invalid = |error: JsonError| SlackError::new("invalid_json", error.to_string());
         match self {
             Self::Envelope(message) => {
-                let mut envelope = budget.parse(message.as_bytes()).map_err(invalid)?;
-                Ok(envelope.get_mut("payload").map(Value::take).unwrap_or_default())
+                let mut envelope = budget.parse(message.as_bytes()).map_err(parse_error)?;
+                response_in(envelope.get_mut("payload").map(Value::take).unwrap_or_default())
             }
+            Self::OversizedBody => Err(too_large()),
             Self::Body(body) => {
                 if body.trim_ascii_start().starts_with(b"{") {
                     match budget.parse(&body) {
                         Err(JsonError::Malformed(_)) => {}
-                        parsed => return parsed.map_err(invalid),
+                        parsed => return parsed.map_err(parse_error),
                     }
                 }
                 // Anything but a JSON object counts as the text of a message.
@@ -89,5 +130,21 @@ mod tests {
         assert_eq!(envelope_id(&message).as_deref(), Some("7"));
         let error = Acknowledgement::Envelope(message).parse(&mut Budget::default()).unwrap_err();
         assert!(error.0.reason.contains("too complex"), "{error:?}");
+        assert_eq!(error.0.code, "response_too_complex");
+    }
+
+    #[test]
+    fn a_payload_is_an_object_or_empty() {
+        let code_for = |payload: &Value| {
+            let message = json!({ "envelope_id": "7", "payload": payload }).to_string();
+            let parsed = Acknowledgement::Envelope(message).parse(&mut Budget::default());
+            parsed.err().map(|error| error.0.code)
+        };
+        for payload in [json!("done"), json!([1]), json!(5)] {
+            assert_eq!(code_for(&payload), Some("payload_not_an_object"), "{payload}");
+        }
+        for payload in [json!({ "text": "done" }), json!(null), json!(""), json!([])] {
+            assert_eq!(code_for(&payload), None, "{payload}");
+        }
     }
 }

@@ -16,7 +16,7 @@ use bytes::Bytes;
 use chatty_core::chat::features::apps::{AppRequest, INTERACTION_MS};
 use chatty_core::types::push::Authority;
 use chatty_core::types::strings::hex;
-use http_body_util::{BodyExt as _, Full, Limited};
+use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
 use hyper::body::Incoming;
 use hyper::header::{CONTENT_TYPE, HOST};
 use hyper::{Request, Response, Uri};
@@ -154,10 +154,9 @@ async fn read_response(response: Response<Incoming>) -> Result<Acknowledgement, 
         return Err(SlackError::new("dispatch_failed", response.status().to_string()));
     }
 
-    let body = Limited::new(response.into_body(), RESPONSE_BYTES_MAX)
-        .collect()
-        .await
-        .map_err(delivery_error)?
-        .to_bytes();
-    Ok(Acknowledgement::Body(body.into()))
+    match Limited::new(response.into_body(), RESPONSE_BYTES_MAX).collect().await {
+        Ok(body) => Ok(Acknowledgement::Body(body.to_bytes().into())),
+        Err(error) if error.is::<LengthLimitError>() => Ok(Acknowledgement::OversizedBody),
+        Err(error) => Err(delivery_error(error)),
+    }
 }

@@ -373,9 +373,12 @@ impl<'a> ActiveSocket<'a> {
     /// Handles what was read from the WebSocket. `None` means that the socket has closed.
     async fn on_socket_message(
         &mut self,
-        message: Option<Result<Message, impl ToString>>,
+        message: Option<Result<Message, tokio_tungstenite::tungstenite::Error>>,
     ) -> Result<(), SlackError> {
         let Some(received) = message else { return Err(socket_error("the app has left")) };
+        if let Err(error) = &received {
+            acknowledgement::note_if_oversized(self.client, error);
+        }
         match received.map_err(socket_error)? {
             Message::Pong(number) if number == self.pings_sent.to_string() => {
                 self.on_pong().await?
