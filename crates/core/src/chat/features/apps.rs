@@ -30,6 +30,7 @@ mod tests;
 mod access_tests;
 #[cfg(test)]
 mod socket_tests;
+#[cfg(test)]
 mod lost_room_tests;
 
 pub use chatty_protocol::features::app_views::*;
