@@ -240,6 +240,11 @@ impl ReaderView<'_> {
         (!is_hidden).then(|| self.replica.user(user).nick)
     }
 
+    /// Whether a user is an external member. This is `false` if they are hidden from the reader.
+    pub fn is_external(&self, user: AccountId) -> bool {
+        self.state().is_external(user) && !self.state().hides_user(self.reader, user)
+    }
+
     /// The name of the webhook that posts as `account`. Returns `None` if there is no such webhook,
     /// or the reader can't read its room.
     pub fn webhook_name(&self, account: AccountId) -> Option<String> {

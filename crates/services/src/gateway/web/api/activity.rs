@@ -16,7 +16,7 @@ use super::call::Call;
 use super::error::ApiError;
 use super::history::limit;
 use super::input::{Json, NoQuery};
-use super::objects::Message;
+use super::objects::{Audience, Message};
 use super::parameters::{MessageQuery, Number, Position};
 
 // The values of the query's `filter`. Each stands for the core's `ActivityFilter` of that name.
@@ -100,6 +100,8 @@ pub(super) async fn list(
     let request = ListActivity::new(page_id, filter, before, limit(query.limit));
     let page = call.query(request).await?;
 
+    let authors = page.items.iter().map(|item| item.line.event.actor).collect();
+    let audience = Audience::new(&call.gateway, call.account(), authors).await?;
     let items = page.items.iter().filter_map(|item| {
         // A direct message has no room name, and `Message::of` needs none for it.
         let room = item.room_name.as_deref().unwrap_or_default();
@@ -107,7 +109,7 @@ pub(super) async fn list(
             kind: kind_name(item.kind),
             unread: item.is_unread,
             new_replies: (item.kind == ActivityKind::Thread).then_some(item.new_replies),
-            message: Message::of(&item.line, room, call.account())?,
+            message: Message::of(&item.line, room, &audience)?,
         })
     });
     let next = page.next.map(|key| key.to_string());

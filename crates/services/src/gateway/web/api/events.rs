@@ -39,7 +39,7 @@ use super::call::{Call, attach};
 use super::cursor::{Cursor, LastEventId};
 use super::error::ApiError;
 use super::lookup::{inspect, inspect_as};
-use super::objects::{Change, Message};
+use super::objects::{Audience, Change, Message};
 use super::output::Output;
 use super::parameters::{LAST_EVENT_ID, Number};
 use crate::gateway::web::WebGateway;
@@ -251,7 +251,9 @@ impl EventStream {
             self.cursor.raise(id.log, id.seq);
             return Ok(Some(self.event(change.r#type, &change)));
         }
-        let Some(mut message) = Message::of(&entry, &room, self.account) else { return Ok(None) };
+        let audience =
+            Audience::new(&self.gateway, self.account, [entry.event.actor].into()).await?;
+        let Some(mut message) = Message::of(&entry, &room, &audience) else { return Ok(None) };
         message.late = late;
         self.cursor.raise(id.log, id.seq);
         Ok(Some(self.event("message", &message)))

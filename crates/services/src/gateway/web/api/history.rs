@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use super::call::{Call, Conversation, response_to};
 use super::error::ApiError;
 use super::input::Json;
-use super::objects::Message;
+use super::objects::{Audience, Message};
 use super::parameters::{Account, Flag, MessageQuery, Number, Position, Text};
 
 /// The size of a page if the query has no `limit`.
@@ -48,18 +48,20 @@ pub(super) struct Page {
 impl Page {
     /// Converts a page of the core for the API. `edge` is its first or last entry, whichever the
     /// next page continues from.
-    fn new(
+    async fn new(
         call: &Call,
         conversation: &Conversation,
         page: &chatty_core::session::Page,
         edge: Option<&Line>,
-    ) -> Self {
-        let message = |entry| Message::of(entry, &conversation.name, call.account());
-        Self {
+    ) -> Result<Self, ApiError> {
+        let authors = page.lines.iter().map(|entry| entry.event.actor).collect();
+        let audience = Audience::new(&call.gateway, call.account(), authors).await?;
+        let message = |entry| Message::of(entry, &conversation.name, &audience);
+        Ok(Self {
             messages: page.lines.iter().filter_map(message).collect(),
             next: edge.filter(|_| page.more).map(|entry| entry.key().to_string()),
             complete: page.complete,
-        }
+        })
     }
 }
 
@@ -98,7 +100,7 @@ pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Jso
             items.iter().find_map(Response::from_item).ok_or_else(ApiError::unexpected)?
         };
 
-        return Ok(Json(Page::new(&call, &conversation, &page, page.lines.first())));
+        return Ok(Json(Page::new(&call, &conversation, &page, page.lines.first()).await?));
     };
 
     // With `after`, they go forwards.
@@ -116,7 +118,7 @@ pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Jso
         page.lines.truncate(end);
         page.more = false;
     }
-    Ok(Json(Page::new(&call, &conversation, &page, page.lines.last())))
+    Ok(Json(Page::new(&call, &conversation, &page, page.lines.last()).await?))
 }
 
 /// Handles `GET /rooms/{room}/messages/{mid}`.
@@ -126,9 +128,9 @@ pub(super) async fn message(
     (): (),
 ) -> Result<Json<Message>, ApiError> {
     let (conversation, _, entry) = call.message(query.author).await?;
-    Message::of(&entry, &conversation.name, call.account())
-        .map(Json)
-        .ok_or_else(ApiError::unexpected)
+    let authors = [entry.event.actor].into();
+    let audience = Audience::new(&call.gateway, call.account(), authors).await?;
+    Message::of(&entry, &conversation.name, &audience).map(Json).ok_or_else(ApiError::unexpected)
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -155,7 +157,7 @@ pub(super) async fn replies(
     let limit = limit(query.limit);
     let page = call.select(&conversation, Selection::Thread { root, before, limit }).await?;
 
-    Ok(Json(Page::new(&call, &conversation, &page, page.lines.first())))
+    Ok(Json(Page::new(&call, &conversation, &page, page.lines.first()).await?))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -203,8 +205,10 @@ pub(super) async fn search(
         items => items?,
     };
     let results = response_to::<Search>(&items)?;
+    let authors = results.hits.iter().map(|hit| hit.line.event.actor).collect();
+    let audience = Audience::new(&call.gateway, call.account(), authors).await?;
     let messages = results.hits.iter().filter_map(|hit| {
-        Message::of(&hit.line, hit.room_name.as_deref().unwrap_or_default(), call.account())
+        Message::of(&hit.line, hit.room_name.as_deref().unwrap_or_default(), &audience)
     });
     let next = results.next.map(|key| key.to_string());
     Ok(Json(Page { messages: messages.collect(), next, complete: results.is_complete }))

@@ -9,10 +9,13 @@
 //! `Message`, "it" is the message, and a flag that is "present if" something holds is left out of
 //! the JSON when it is false.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Not;
 
+use super::error::ApiError;
+use super::lookup::inspect_as;
 use super::polls::Poll;
+use crate::gateway::web::WebGateway;
 use chatty_archive::Timestamp;
 use chatty_core::event::Body;
 use chatty_core::id::AccountId;
@@ -25,6 +28,27 @@ use chatty_core::types::message_link;
 use chatty_core::types::strings::hex;
 use schemars::JsonSchema;
 use serde::Serialize;
+
+/// The account for which some messages are converted, and what it knows about their authors.
+pub(super) struct Audience {
+    account: AccountId,
+    external_authors: BTreeSet<AccountId>,
+}
+
+impl Audience {
+    /// Looks up the messages' `authors` on behalf of `account`.
+    pub(super) async fn new(
+        gateway: &WebGateway,
+        account: AccountId,
+        mut authors: BTreeSet<AccountId>,
+    ) -> Result<Self, ApiError> {
+        let external_authors = inspect_as(gateway, account, move |view| {
+            authors.retain(|author| view.is_external(*author));
+            authors
+        });
+        Ok(Self { account, external_authors: external_authors.await? })
+    }
+}
 
 /// A message in its current state.
 #[derive(Serialize, JsonSchema)]
@@ -73,6 +97,9 @@ pub(super) struct Message {
     /// Present if its author is a user of another chat, from which it was imported.
     #[serde(skip_serializing_if = "Not::not")]
     imported: bool,
+    /// Present if its author is an external member.
+    #[serde(skip_serializing_if = "Not::not")]
+    external: bool,
     /// Present if it is a reply that the web app and the terminal show only in its thread.
     #[serde(skip_serializing_if = "Not::not")]
     thread_only: bool,
@@ -220,7 +247,8 @@ impl Message {
     ///
     /// For a direct message, `room` is ignored. The conversation is named after the user with whom
     /// `reader` is talking.
-    pub(super) fn of(entry: &Line, room: &str, reader: AccountId) -> Option<Self> {
+    pub(super) fn of(entry: &Line, room: &str, audience: &Audience) -> Option<Self> {
+        let reader = audience.account;
         let event = &entry.event;
         let (room, nick, to, text) = match event.body()? {
             Body::Msg(body) => (room.to_owned(), body.nick, None, body.text),
@@ -311,6 +339,7 @@ impl Message {
             file,
             bot: event.actor.is_bot(),
             imported: event.actor.is_imported(),
+            external: audience.external_authors.contains(&event.actor),
             thread_only: attention.is_thread_only,
             room_mention,
             urgent: attention.is_urgent(),

@@ -25,7 +25,7 @@ use super::ApiError;
 use super::call::{Call, response_to};
 use super::input::{Json, NoQuery};
 use super::messages::Destination;
-use super::objects::Message;
+use super::objects::{Audience, Message};
 use super::parameters::{Account, MessageId, MessageQuery, Moment};
 
 #[derive(Deserialize, JsonSchema)]
@@ -181,10 +181,14 @@ pub(super) async fn list_reminders(
     _: NoQuery,
     (): (),
 ) -> Result<Json<Vec<Reminder>>, ApiError> {
+    let stored = fetch_plans(&mut call).await?.reminders;
+    let authors = stored.iter().map(|reminder| reminder.line.event.actor).collect();
+    let audience = Audience::new(&call.gateway, call.account(), authors).await?;
+
     let mut reminders = Vec::new();
-    for reminder in fetch_plans(&mut call).await?.reminders {
+    for reminder in stored {
         let room = reminder.room_name.as_deref().unwrap_or_default();
-        let Some(message) = Message::of(&reminder.line, room, call.account()) else { continue };
+        let Some(message) = Message::of(&reminder.line, room, &audience) else { continue };
         reminders.push(Reminder {
             at: Timestamp(reminder.at_ms).to_string(),
             due: reminder.at_ms <= call.now_ms(),
