@@ -254,7 +254,7 @@ fn excessive_documents_are_refused_and_the_largest_real_ones_are_accepted() {
     let response_url = team.run_command(message(&deep_lists()));
     eventually("the app's answer is recorded as an error", LONG, || {
         let app = team.ann.ok(&["app", "list"]).remove(0);
-        let is_recorded = app["refused"]["error"] == "request URL: invalid_json";
+        let is_recorded = app["refused"]["error"] == "request URL: response_too_complex";
         is_recorded.then_some(()).ok_or(app.to_string())
     });
     the_largest_real_payloads_are_accepted(&team);

@@ -2,7 +2,7 @@
 
 use super::administrators::team;
 use crate::chat::features::room::naming::DeleteRoom;
-use crate::chat::tests::world;
+use crate::chat::tests::transcript::show;
 use crate::types::id::RoomId;
 
 #[test]
@@ -29,8 +29,8 @@ fn room_of_a_founder_who_is_made_external_passes_on_with_a_notice_and_an_audit_e
     cluster.make_external(&olga, &bob, None);
     assert_eq!(cluster.converged().founder(RoomId::public("lobby")), Some(cid.account));
 
-    let history = cluster.history(&cid, &world::room("lobby"));
-    assert!(history.contains("bob makes cid"), "{history}");
+    let received: Vec<_> = cluster.take(&cid).iter().map(show).collect();
+    assert!(received.iter().any(|item| item.contains("bob makes cid")), "{received:?}");
 
     let log = cluster.audit_log(&olga);
     let transfers: Vec<_> = log.iter().filter(|entry| entry.contains("transferred")).collect();
