@@ -42,6 +42,18 @@ fn an_app_reads_a_separated_mention_as_it_wrote_it() {
 }
 
 #[test]
+fn a_link_ends_before_a_mention_that_touches_it() {
+    for has_markup in [true, false] {
+        let stored = text_of(&json!({ "text": "https://x.org/<@U1>", "mrkdwn": has_markup }));
+        let read = to_mrkdwn(&stored, &|name| (name == "bob").then(|| "U1".into()));
+        assert_eq!(read, "<https://x.org/><@U1>");
+    }
+
+    let profile = to_mrkdwn("https://x.org/@bob", &|_| Some("U1".into()));
+    assert_eq!(profile, "<https://x.org/@bob>");
+}
+
+#[test]
 fn mentions_are_resolved_in_a_text_without_markup() {
     for (text, expected) in [
         ("<@U1> <#C1> <!subteam^S1> <!here>", "@bob #general @ops @here"),

@@ -84,13 +84,17 @@ fn link(text: &str) -> Option<Token> {
     Some(Token { converted, length: label.len() + url.len() + "[]()".len() })
 }
 
-/// Puts a web address in angle brackets. Punctuation at its end stays outside them.
+/// Puts a web address in angle brackets. Punctuation or a mention at its end stays outside them.
 fn bare_url(text: &str) -> Option<Token> {
     if !text.starts_with("https://") && !text.starts_with("http://") {
         return None;
     }
 
-    let word = text.split(|c: char| c.is_whitespace() || matches!(c, '<' | '>' | '|')).next()?;
+    let end = text.char_indices().find(|&(at, c)| {
+        let starts_mention = c == WORD_JOINER && text[at + c.len_utf8()..].starts_with('@');
+        starts_mention || c.is_whitespace() || matches!(c, '<' | '>' | '|')
+    });
+    let word = end.map_or(text, |(at, _)| &text[..at]);
     let url = word.trim_end_matches(['.', ',', ';', ':', '!', '?', ')', '*']);
     Some(Token { converted: format!("<{}>", escape(url)), length: url.len() })
 }
