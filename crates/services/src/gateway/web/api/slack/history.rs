@@ -87,27 +87,41 @@ async fn bound(
         ids::unix_ms(&ts).ok_or_else(|| SlackError::new(error_code, "that is not a timestamp"))?;
 
     // A message's position may be later than its timestamp. So if a message has this timestamp, its
-    // position is the bound. Otherwise the bound is the first position at that time.
-    let start_of = |unix_ms| Key { hlc: Hlc::at_ms(unix_ms), ..Key::MIN };
-    let exact = match find_message(call, conversation, &ts).await {
-        Ok((_, entry)) => Some(entry.key()),
+    // position is the bound. Otherwise the bound lies among the joins of that millisecond.
+    let step = if arguments.flag("inclusive") { outward_step } else { 0 };
+    match find_message(call, conversation, &ts).await {
+        Ok((_, entry)) => Ok(Some(moved(entry.key(), step))),
         Err(SlackError(error)) if error.code == "message_not_found" => {
             let oldest = start_of(unix_ms);
             let latest = start_of(unix_ms.saturating_add(1));
             let joins =
                 read_joins(call, conversation, Bounds { oldest, latest }, usize::MAX).await?;
-            joins.into_iter().find(|(key, user)| join_ts(*user, key.hlc) == ts).map(|(key, _)| key)
+            Ok(Some(bound_among_joins(&joins, &ts, step).unwrap_or(oldest)))
         }
-        Err(error) => return Err(error),
-    };
+        Err(error) => Err(error),
+    }
+}
 
-    Ok(Some(match exact {
-        Some(key) if arguments.flag("inclusive") => {
-            Key { seq: key.seq.saturating_add_signed(outward_step), ..key }
-        }
-        Some(key) => key,
-        None => start_of(unix_ms),
-    }))
+/// The first position in a millisecond.
+fn start_of(unix_ms: u64) -> Key {
+    Key { hlc: Hlc::at_ms(unix_ms), ..Key::MIN }
+}
+
+/// A position with `step` added to its sequence number.
+const fn moved(key: Key, step: i64) -> Key {
+    Key { seq: key.seq.saturating_add_signed(step), ..key }
+}
+
+/// The position of a timestamp among joins that are sorted newest first, or `None` if it is earlier
+/// than all of them. If a join has this timestamp, the result is its position, moved by `step`.
+fn bound_among_joins(joins: &[(Key, AccountId)], ts: &str, step: i64) -> Option<Key> {
+    let exact = joins.iter().find(|(key, user)| join_ts(*user, key.hlc) == ts);
+    if let Some((key, _)) = exact {
+        return Some(moved(*key, step));
+    }
+
+    let previous = joins.iter().find(|(key, user)| ids::is_earlier(&join_ts(*user, key.hlc), ts));
+    previous.map(|(key, _)| moved(*key, 1))
 }
 
 /// The positions and users of the newest `limit` joins within the bounds, newest first.
@@ -339,5 +353,29 @@ mod tests {
             assert_eq!(oldest_three(reply_count).unwrap(), [2, 1, 0]);
         }
         assert_eq!(oldest_three(REPLIES_MAX + 1).unwrap_err().0.code, "invalid_arguments");
+    }
+
+    #[test]
+    fn joins_in_one_millisecond_are_ordered_and_bounded_by_their_timestamps() {
+        let start = Hlc::at_ms(1_800_000_000_123);
+        let mut joins = Vec::new();
+        for counter in (0..20_u64).rev() {
+            let key = Key { hlc: Hlc::from_bits(start.bits() + counter), seq: 5, ..Key::MIN };
+            joins.push((key, AccountId::new(u128::from(counter) + 1)));
+        }
+        let timestamps: Vec<_> = joins.iter().map(|(key, user)| join_ts(*user, key.hlc)).collect();
+        assert!(timestamps.windows(2).all(|pair| pair[0] > pair[1]), "{timestamps:?}");
+
+        for (nth, ts) in timestamps.iter().enumerate() {
+            assert_eq!(ids::unix_ms(ts), Some(start.ms()));
+            assert_eq!(bound_among_joins(&joins, ts, 0), Some(joins[nth].0));
+
+            // The timestamp still divides the other joins after its user has left.
+            let mut others = joins.clone();
+            others.remove(nth);
+            let position = bound_among_joins(&others, ts, 0).unwrap_or(Key::MIN);
+            assert!(others[..nth].iter().all(|(key, _)| *key > position));
+            assert!(others[nth..].iter().all(|(key, _)| *key < position));
+        }
     }
 }

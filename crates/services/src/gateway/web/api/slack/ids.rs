@@ -167,6 +167,11 @@ fn parse_ts(ts: &str) -> Option<Timestamp> {
     Some(Timestamp { ticks, last_digit_ticks })
 }
 
+/// Whether one timestamp is earlier than another. False if either is malformed.
+pub(super) fn is_earlier(ts: &str, other: &str) -> bool {
+    parse_ts(ts).zip(parse_ts(other)).is_some_and(|(first, second)| first.ticks < second.ticks)
+}
+
 /// A timestamp's time in Unix milliseconds, or `None` if the timestamp is malformed.
 pub(super) fn unix_ms(ts: &str) -> Option<u64> {
     parse_ts(ts).map(|timestamp| (timestamp.ticks / TICKS_PER_MS) as u64)

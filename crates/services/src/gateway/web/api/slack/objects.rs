@@ -59,9 +59,10 @@ const fn is_bot_message(author: AccountId, mid: Mid) -> bool {
 
 /// The timestamp of the `channel_join` message of a user who joined at the time `joined_at`.
 pub(super) fn join_ts(user: AccountId, joined_at: Hlc) -> String {
-    // Several joins can come from one request, so the event's own ID may not tell them apart.
-    let random = xxhash_rust::xxh3::xxh3_128(&user.to_bytes());
-    ts(Mid::at(joined_at.ms(), random))
+    // The clock's counter follows its milliseconds, so timestamps sort like the joins' positions.
+    // The hash tells apart users who joined at the same reading of the clock.
+    let user_hash = xxhash_rust::xxh3::xxh3_128(&user.to_bytes()) >> 64;
+    ts(Mid::new((u128::from(joined_at.bits()) << 64) | user_hash))
 }
 
 /// The `channel_join` message for a join. It has no `bot_id`, even if an app has joined.
