@@ -240,9 +240,12 @@ impl ReaderView<'_> {
         (!is_hidden).then(|| self.replica.user(user).nick)
     }
 
-    /// Whether a user is an external member. This is `false` if they are hidden from the reader.
+    /// Whether a user is an external member, or was one in the chat from which they were imported.
+    /// This is `false` if they are hidden from the reader.
     pub fn is_external(&self, user: AccountId) -> bool {
-        self.state().is_external(user) && !self.state().hides_user(self.reader, user)
+        let state = self.state();
+        let was_guest = user.is_imported() && state.was_guest(user);
+        (state.is_external(user) || was_guest) && !state.hides_user(self.reader, user)
     }
 
     /// The name of the webhook that posts as `account`. Returns `None` if there is no such webhook,
