@@ -137,6 +137,14 @@ fn take(cluster: &mut Cluster, session: Session) -> Vec<Item> {
     own.map(|it| Arc::unwrap_or_clone(it.item)).filter_map(plain).collect()
 }
 
+/// Describes an item, with the content of an update.
+fn describe(item: &Item) -> String {
+    match item {
+        Item::Fact(update) => format!("update {}: {}", update.number, update.what.escape_ascii()),
+        _ => format!("{item:?}"),
+    }
+}
+
 /// How many events of other users a server has.
 fn writes_of_others(cluster: &Cluster, server: usize, viewer: AccountId) -> usize {
     let entries = cluster.servers.disks[server].logs.values().flatten();
@@ -198,8 +206,8 @@ impl Explorer {
         let Some(difference) = self.clone().compare(server, index) else { return false };
         if let Err((name, [with, without])) = difference {
             let same = with.iter().zip(&without).take_while(|(one, other)| one == other).count();
-            let with = with.get(same);
-            let without = without.get(same);
+            let with = with.get(same).map(describe);
+            let without = without.get(same).map(describe);
             self.tell(|_| {
                 format!(
                     "s{}: an external member receives {with:?} instead of {without:?}",

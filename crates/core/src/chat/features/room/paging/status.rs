@@ -157,7 +157,9 @@ fn describe(
         members,
         fallback_members,
         open_alerts: u32::try_from(open_count).unwrap_or(u32::MAX),
-        problem: problem(state, context.clock_ms(), webhook, group, reaches_nobody),
+        // A problem can concern the webhook's creator or a user group, which may be hidden.
+        problem: problem(state, context.clock_ms(), webhook, group, reaches_nobody)
+            .filter(|_| is_full_member),
     };
     Some(described.build())
 }
