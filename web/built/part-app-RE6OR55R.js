@@ -1,1 +1,0 @@
-import{t as a,u as b}from"./part-chunk-AA4OI6SJ.js";import"./part-chunk-6PVWEPZW.js";import"./part-chunk-WA7URQG7.js";import"./part-chunk-2B5P5IZF.js";import"./part-chunk-IOJIBTPB.js";export{b as App,a as renderFirstScreen};
