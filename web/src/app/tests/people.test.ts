@@ -110,7 +110,9 @@ test("the directory tags apps", async () => {
   const profiles = { ann: blankProfile("ann"), deploy: { ...blankProfile("deploy"), is_app: true } };
   const searches = { "": { nicks: ["ann", "deploy"], has_more: false } };
   await update(page, { people: { profiles, searches } });
-  await expect.poll(() => page.locator(".panel .person-line").allTextContents()).toEqual(["ann ", "deploy app "]);
+  await expect
+    .poll(() => page.locator(".panel .person-line").allTextContents())
+    .toEqual(["ann ", "deploy app "]);
 });
 
 test("the directory pages and searches", async () => {
