@@ -248,7 +248,7 @@ pub enum Command {
     ///
     /// It searches everything that you can read.
     Search(crate::commands::search::Options),
-    /// List your mentions and the threads that you follow, newest first.
+    /// List your due reminders, your mentions and the threads that you follow.
     ///
     /// Unread items have a star. Listing them doesn't mark them as read.
     Activity(crate::commands::activity::Options),

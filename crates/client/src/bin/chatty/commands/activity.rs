@@ -33,7 +33,7 @@ pub struct Options {
     /// standard error.
     #[arg(long, value_name = "KEY", value_parser = key)]
     before: Option<Key>,
-    /// Mark the listed items as read, on all your devices. Anything that wasn't printed stays unread.
+    /// Mark the listed items as read, and reminders as done, on all your devices. Anything that wasn't printed stays unread.
     #[arg(long)]
     mark_read: bool,
 }
