@@ -151,6 +151,16 @@ fn writes_of_others(cluster: &Cluster, server: usize, viewer: AccountId) -> usiz
     entries.filter(|entry| entry.event.actor != viewer).count()
 }
 
+/// How many messages of other users, in the viewer's rooms, mention someone.
+fn mentions_by_others(cluster: &Cluster, server: usize, viewer: AccountId) -> usize {
+    let state = cluster.state(server);
+    let events = cluster.servers.disks[server].logs.values().flatten().map(|entry| &entry.event);
+    events
+        .filter(|event| event.actor != viewer && state.is_member(event.room, viewer))
+        .filter(|event| event.details().mentioned.iter().next().is_some())
+        .count()
+}
+
 impl Explorer {
     pub(super) fn close_to_strangers(&mut self, server: usize) {
         _ = self
@@ -268,6 +278,7 @@ impl Explorer {
             chats[0].send(session, attach(&other.token, Vec::new()));
         }
 
+        let mentions_at_start = mentions_by_others(&self.cluster, server, me);
         let mut name = "Attach";
         for _ in 0..REQUESTS_COMPARED {
             chats.iter_mut().for_each(|chat| chat.advance(BETWEEN_STEPS));
@@ -279,7 +290,11 @@ impl Explorer {
                 let is_shifted = with.eq(without)
                     && writes_of_others(&chats[0], server, me)
                         != writes_of_others(&chats[1], server, me);
-                return (!is_shifted).then_some(Err((name, received)));
+
+                // Whoever mentions a user in front of an external member has chosen to reveal that
+                // user. Here that happens when a scheduled message falls due.
+                let was_revealed = mentions_by_others(&chats[0], server, me) > mentions_at_start;
+                return (!is_shifted && !was_revealed).then_some(Err((name, received)));
             }
             if !chats[0].is_open(sessions[0]) {
                 return (name != "Attach").then_some(Ok(()));

@@ -56,6 +56,8 @@ pub(super) enum Subject {
     /// The number from which the confirmed email address is made.
     Address(AccountId),
     Linked(AccountId),
+    /// It has signed on as this user of the provider.
+    SignedOnAs(AccountId, &'static str),
     SignedOnAt(AccountId),
     ProviderAdministrator(AccountId),
     /// Sign-ons up to this time have ended.

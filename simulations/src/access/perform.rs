@@ -365,6 +365,9 @@ impl Explorer {
                 self.model.record(subject(account), *value, event);
             }
 
+            if let Some(name) = intent.provider_user {
+                self.model.record(Subject::SignedOnAs(account, name), 1, event);
+            }
             let earlier =
                 intent.provider_user.and_then(|it| self.model.provider_users.insert(it, account));
             if let Some(earlier) = earlier.filter(|it| *it != account) {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use chatty_core::chat::features::moderation::reports::{
-    ListReports, Recipients, ReportDetails, ReportReturned, Reports,
+    ListReports, REPORT_DAYS, Recipients, ReportDetails, ReportReturned, Reports,
 };
 use chatty_core::event::Identity;
 use chatty_core::id::AccountId;
@@ -27,6 +27,7 @@ pub(super) struct Closure {
 /// order of events, this stays meaningful if someone is appointed across a partition.
 #[derive(Clone)]
 pub(super) struct RolesAtFiling {
+    filed_ms: u64,
     moderators: BTreeSet<AccountId>,
     administrators: BTreeSet<AccountId>,
 }
@@ -85,6 +86,7 @@ impl Draw<'_> {
         let moderators = accounts.iter().filter(|user| known.moderates(message.room, **user));
         let administrators = accounts.iter().filter(|user| known.has_chat_role(**user));
         let roles = RolesAtFiling {
+            filed_ms: known.cluster.now_ms(),
             moderators: moderators.copied().collect(),
             administrators: administrators.copied().collect(),
         };
@@ -189,13 +191,19 @@ impl Explorer {
         found
     }
 
-    /// A user's open report must be with someone else who can read it, or back with them.
+    /// A user's open report must be with someone else who can read it, or back with them, until
+    /// it expires.
     pub(super) fn check_returned(&mut self, session: Session, reporter: &Holder) {
         let reply = self.ask(session, &ListReports::default());
         self.check_queue(session.server, reporter, &reply);
         let known = self.knowledge(session.server);
         let is_lost = |report: (usize, Identity, Recipients)| {
-            let (_, message, _) = report;
+            let (number, message, _) = report;
+            let age_ms = self.cluster.now_ms() - self.model.report_roles[&number].filed_ms;
+            if age_ms >= REPORT_DAYS * 86_400_000 {
+                return false;
+            }
+
             let mut others = self
                 .model
                 .users

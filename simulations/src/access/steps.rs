@@ -281,7 +281,10 @@ impl Explorer {
         let Some(&account) = self.model.provider_users.get(name) else { return false };
         let known = self.knowledge(server);
         let is_refused = known.has_lapsed(account) && known.holds(Subject::Refused(account));
-        if !known.holds(Subject::Linked(account))
+        // During a partition, this server may know the account only as another user of the provider.
+        let is_linked = known.holds(Subject::Linked(account))
+            && known.holds(Subject::SignedOnAs(account, name));
+        if !is_linked
             || is_refused
             || known.inactivity(account) == Some(Inactivity::Deleted)
             || !self.cluster.servers.is_ready(server)

@@ -156,10 +156,10 @@ impl FeatureHandler for AssignIdentity {
             // outlast their connection.
             state.require_account(account)?;
 
-            // A new holder must be a person who can log in, rather than an app or a webhook, and
-            // must be below the limit. The current holder gains nothing, and so skips these checks.
+            // The holder must be a person who can log in, rather than an app or a webhook. That also
+            // applies to the current one, because this write may undo a removal on another server.
+            context.require_able(account, Ability::LogIn)?;
             if !is_unchanged {
-                context.require_able(account, Ability::LogIn)?;
                 check_held_limit(state, account)?;
             }
         }

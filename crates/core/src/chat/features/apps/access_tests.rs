@@ -2,7 +2,9 @@
 
 use super::tests::{add, attach, den, submission, with_app};
 use crate::chat::features::account::delete::DeleteAccount;
+use crate::chat::features::account::provider::AccountChoice;
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
+use crate::chat::features::account::tests::logins::provider::{ISSUER, identity};
 use crate::chat::features::admin::administrators::SetAdministrator;
 use crate::chat::features::apps::*;
 use crate::chat::features::members::user_groups::SetUserGroup;
@@ -13,6 +15,7 @@ use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Kick, ListRooms};
 use crate::chat::tests::cluster::{Cluster, User, updates_of};
 use crate::chat::tests::world::{account, room};
+use crate::node::setting_table::{SSO_ADMIN_GROUP, SSO_ISSUER};
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::layout::{Block, Control, ControlKind, Layout, Part};
@@ -96,6 +99,22 @@ fn stream_follows_the_role_that_exempts_from_a_ban_mask() {
     assert!(!is_delivered(&mut cluster, &bob, &stream));
 
     cluster.succeeds(&bob, &mask_ada("lobby", false));
+    assert!(is_delivered(&mut cluster, &bob, &stream));
+}
+
+#[test]
+fn stream_follows_a_role_that_the_sign_on_provider_gives() {
+    let (mut cluster, [olga, ada, bob, app]) = with_app();
+    let mut who = identity("ada");
+    who.is_admin = true;
+    cluster.configure(SSO_ISSUER, Some(ISSUER));
+    cluster.configure(SSO_ADMIN_GROUP, Some("ops"));
+    let stream = open_stream(&mut cluster, &bob, &app);
+    cluster.succeeds(&bob, &mask_ada("lobby", true));
+    cluster.succeeds(&olga, &SetAdministrator::new(ada.account, false));
+    assert!(!is_delivered(&mut cluster, &bob, &stream));
+
+    cluster.choose(0, &who, AccountChoice::LinkGuest { token: ada.token.clone() }).unwrap();
     assert!(is_delivered(&mut cluster, &bob, &stream));
 }
 

@@ -413,11 +413,12 @@ impl ResponseBudget {
 /// The entry for a scheduled message in the requester's list of plans.
 fn describe_scheduled(context: &RequestContext<'_>, plan: FoundScheduled) -> Scheduled {
     // The destination is named by the recipient's nickname or the room's name. It is empty if the
-    // requester can no longer read the room.
+    // requester can no longer see that user or read that room.
     let room = plan.message.room;
     let may_read = || context.access().may_read(context.clock_ms(), context.account(), room);
     let room_name = context.name_of(room).ok().filter(|_| may_read());
-    let recipient_nick = plan.content.to.map(|recipient| context.nick_of(recipient));
+    let is_visible = |user: &AccountId| !context.state().hides_user(context.account(), *user);
+    let recipient_nick = plan.content.to.filter(is_visible).map(|user| context.nick_of(user));
     let destination = recipient_nick.or(room_name).unwrap_or_default();
 
     // The message will fail if the login that scheduled it has ended. Its author learns that before

@@ -44,13 +44,16 @@ impl Reach {
                 registers::ROOM | registers::BANS | registers::PRIVATE_CREATION => {
                     Some(Self::Room(event.room))
                 }
-                // An account's role or status, including its status at the single sign-on provider
-                // and the assignment of an imported identity.
+                // An account's role or status, and the assignment of an imported identity. The
+                // single sign-on provider can give a role or pause an account, depending on the
+                // account's link and on whether it has a password.
                 registers::OWNER
                 | registers::ADMINISTRATOR
                 | registers::EXTERNAL
                 | registers::SUSPENDED
                 | registers::DELETED_ACCOUNT
+                | registers::ACCOUNT
+                | registers::PROVIDER_LINK
                 | registers::PROVIDER_STATE
                 | registers::ASSIGNMENT => Some(Self::Chat),
                 _ => None,

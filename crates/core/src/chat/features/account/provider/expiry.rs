@@ -17,7 +17,6 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::accounts::Resolution;
 use super::{ProviderIdentity, hash};
 use crate::bugs::bug;
 use crate::chat::author::Author;
@@ -156,14 +155,26 @@ fn extend_connected(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64, out
     }
 }
 
-/// Pauses the account of a user whom the provider has authenticated, but who is no longer admitted
-/// to the chat. No extension overrides this lapse.
+/// Pauses the accounts of a user whom the provider has authenticated, but who is no longer admitted
+/// to the chat. A user has several if they signed on to different ones during a partition.
 pub(crate) fn on_denied(chat: &mut Chat, node: &mut Node, now: Now, identity: &ProviderIdentity) {
-    let account = Resolution::of(&chat.state, identity.subject).account;
-    if chat.state.link(account).is_none() || chat.state.is_refused_by_provider(account) {
-        return;
-    }
+    let state = &chat.state;
+    let needs_lapse = |account: &AccountId| {
+        state.link(*account).flatten() == Some(identity.subject)
+            && !state.is_account_deleted(*account)
+            && !state.is_replaced(*account)
+            && !state.is_refused_by_provider(*account)
+    };
+    let linked = state.features_everywhere(PROVIDER_LINK).map(|(.., account)| account);
+    let refused: BTreeSet<AccountId> = linked.filter(needs_lapse).collect();
 
+    for account in refused {
+        pause_refused(chat, node, now, account);
+    }
+}
+
+/// Records the provider's refusal of an account. No extension overrides this lapse.
+fn pause_refused(chat: &mut Chat, node: &mut Node, now: Now, account: AccountId) {
     let confirmed_by_ms = chat.state.confirmation(account).at_ms;
     // Leave an audit entry only if the lapse will take effect. An account that the provider doesn't
     // manage, such as the owner's, keeps its access. The request ID is a placeholder.

@@ -2,7 +2,7 @@
 
 mod devices;
 mod email;
-mod provider;
+pub(crate) mod provider;
 mod second_factor;
 
 use std::time::Duration;

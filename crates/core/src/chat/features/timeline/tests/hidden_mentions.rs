@@ -5,7 +5,7 @@ use crate::chat::features::{Nick, Open};
 use crate::chat::tests::cluster::{Cluster, User};
 use crate::chat::tests::world::room;
 use crate::types::id::AccountId;
-use crate::wire::session::Mode;
+use crate::wire::session::{Mode, Target};
 
 const TEXT: &str = "hello @abe and @olga";
 const DELAY_MS: u64 = 30_000;
@@ -95,4 +95,18 @@ fn scheduled_message_does_not_reveal_the_new_name_of_a_hidden_user() {
     cluster.pass(DELAY_MS + 5000);
     let history = cluster.history(&xan, &room("lobby"));
     assert!(history.contains(TEXT), "{history}");
+}
+
+#[test]
+fn scheduled_direct_message_does_not_name_a_recipient_who_is_now_hidden() {
+    let mut lobby = Lobby::new();
+    let at_ms = lobby.cluster.servers.now.wall_ms + DELAY_MS;
+    let to_abe = Target::Account(lobby.abe.account);
+    let request = ScheduleMessage::new(to_abe, "hello".into(), at_ms, None, false);
+    lobby.cluster.succeeds(&lobby.xan, &request);
+    lobby.make_xan_external();
+
+    lobby.cluster.succeeds(&lobby.xan, &ListPlans::default());
+    let plan = lobby.cluster.update::<Plans>().scheduled.remove(0);
+    assert_eq!(plan.name, "");
 }

@@ -20,10 +20,10 @@ use crate::types::id::AccountId;
 use crate::types::time::Now;
 use crate::wire::session::Mode;
 
-const ISSUER: &str = "https://id.example.org";
+pub(crate) const ISSUER: &str = "https://id.example.org";
 const WEEK: Duration = Duration::from_hours(7 * 24);
 
-pub(super) fn identity(name: &str) -> ProviderIdentity {
+pub(crate) fn identity(name: &str) -> ProviderIdentity {
     ProviderIdentity { user_name: name.into(), ..ProviderIdentity::new(ISSUER, name) }
 }
 
@@ -41,7 +41,7 @@ impl Cluster {
         result
     }
 
-    pub(super) fn configure(&mut self, setting: Setting, value: Option<&str>) {
+    pub(crate) fn configure(&mut self, setting: Setting, value: Option<&str>) {
         self.on_server(0, |it, now| it.store_setting(now, setting, value)).unwrap();
     }
 
@@ -53,7 +53,7 @@ impl Cluster {
         self.on_server(0, |it, now| it.provider_proof(now, who))
     }
 
-    pub(super) fn choose(
+    pub(crate) fn choose(
         &mut self,
         n: usize,
         who: &ProviderIdentity,
@@ -155,6 +155,20 @@ fn guests_link_beats_an_account_derived_on_the_other_side() {
     refused(cluster.choose(1, &identity("bob"), choice), "password to link it");
     let choice = AccountChoice::LinkGuest { token: linked.token };
     refused(cluster.choose(1, &identity("bob"), choice), "linked to someone else");
+}
+
+#[test]
+fn refusal_pauses_both_accounts_that_a_user_got_during_a_partition() {
+    let (mut cluster, _) = with_provider();
+    let guest = cluster.guest(0, "annie");
+    cluster.isolate_third();
+    let derived = cluster.sign_on(2, "ann").unwrap();
+    let choice = AccountChoice::LinkGuest { token: guest.token };
+    let linked = cluster.choose(0, &identity("ann"), choice).unwrap();
+    cluster.heal();
+
+    cluster.on_server(1, |replica, now| replica.provider_denied(now, &identity("ann")));
+    assert!(cluster.was_disconnected(&linked) && cluster.was_disconnected(&derived));
 }
 
 #[test]
