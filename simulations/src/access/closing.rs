@@ -8,6 +8,7 @@ use chatty_core::chat::features::account::devices::{DeviceList, ListDevices};
 use chatty_core::chat::features::admin::audit::{AuditPage, ReadAuditLog};
 use chatty_core::chat::features::invite::{InvitationList, LinkPreview, ListInvitations};
 use chatty_core::id::{AccountId, RoomId};
+use chatty_core::store::register::{Register, RegisterKey};
 use chatty_core::types::to_bytes;
 
 use super::cluster::{SERVERS, Session};
@@ -155,6 +156,11 @@ impl Explorer {
         let purged_ms = self.cluster.now_ms() - 10_000;
         let events = || self.cluster.servers.disks[0].logs.values().flatten();
         let was_sent = |message: Identity| events().any(|entry| entry.event.mid == message.mid);
+        let registers = &self.cluster.servers.disks[0].registers;
+        let newest_topic = |room| match registers.get(&RegisterKey::Topic(room)) {
+            Some(Register::Topic { text, .. }) => Some(text),
+            _ => None,
+        };
         let evidence = known.in_open_reports();
         stored.retain(|number| !evidence.contains(number));
 
@@ -164,7 +170,10 @@ impl Explorer {
                     return Some("a deleted room's topic or key");
                 }
                 Canary::Topic(room) => {
-                    (rooms.topic(room) != canary_text(number), "a replaced topic")
+                    // A topic that was set under a void creation is hidden, but not replaced.
+                    let text = canary_text(number);
+                    let is_in_use = rooms.topic(room) == text || newest_topic(room) == Some(&text);
+                    (!is_in_use, "a replaced topic")
                 }
                 // It stays in its author's list, whatever happens to its room.
                 Canary::Scheduled(identity, _) if !was_sent(identity) => {

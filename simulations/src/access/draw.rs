@@ -337,3 +337,8 @@ impl Draw<'_> {
         gives
     }
 }
+
+/// Numbers the [`PROVIDER_USERS`] from 1, because the model's facts are numbers.
+pub(super) fn provider_user_number(name: &str) -> u64 {
+    (1..).zip(PROVIDER_USERS).find(|(_, user)| *user == name).map_or(0, |(number, _)| number)
+}

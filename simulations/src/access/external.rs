@@ -19,6 +19,7 @@ use chatty_core::store::register::RegisterKey;
 use chatty_core::time::Hlc;
 use chatty_core::types::setting_table::GUESTS;
 use chatty_core::vector::Vector;
+use chatty_protocol::features::durability::UnreplicatedRestriction;
 
 use super::cluster::{Cluster, SERVERS, Session};
 use super::draw::USER_GROUP;
@@ -56,6 +57,12 @@ fn hidden(explorer: &Explorer, viewer: AccountId) -> (BTreeSet<RoomId>, BTreeSet
     // Of two rooms with one name, one has a suffix, which says that the name is taken.
     let name = |room: &RoomId| rooms.name(*room)?.split('~').next();
     others.retain(|room| own.iter().all(|it| name(it) != name(room)));
+
+    // Likewise, a room's former name no longer leads to it once another room has taken that name.
+    let former_names = model.rooms.iter().filter(|(_, (room, _))| own.contains(room));
+    for (_, (_, former_name)) in former_names {
+        others.retain(|room| name(room) != Some(former_name));
+    }
 
     let events = explorer.cluster.servers.disks[0].logs.values().flatten();
     let authors: BTreeSet<_> =
@@ -123,6 +130,13 @@ fn take(cluster: &mut Cluster, session: Session) -> Vec<Item> {
                 if Cursor::read(update).is_some() || ReplayEnd::read(update).is_some() =>
             {
                 return None;
+            }
+            // Of an encrypted copy, a client can only learn the size.
+            Item::Fact(update) => {
+                if let Some(mut restriction) = UnreplicatedRestriction::read(update) {
+                    restriction.sealed.iter_mut().for_each(|sealed| sealed.fill(0));
+                    return Some(restriction.to_item());
+                }
             }
             Item::Welcome(welcome) => welcome.token.clear(),
             Item::Status(status) => {

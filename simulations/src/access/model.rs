@@ -56,8 +56,8 @@ pub(super) enum Subject {
     /// The number from which the confirmed email address is made.
     Address(AccountId),
     Linked(AccountId),
-    /// It has signed on as this user of the provider.
-    SignedOnAs(AccountId, &'static str),
+    /// The [number](super::draw::provider_user_number) of the provider's user who last signed on to it.
+    SignedOnAs(AccountId),
     SignedOnAt(AccountId),
     ProviderAdministrator(AccountId),
     /// Sign-ons up to this time have ended.

@@ -27,7 +27,7 @@ use chatty_core::vector::Vector;
 use super::cluster::SERVERS;
 use super::cluster::{Reply, Session};
 use super::draw::USER_GROUP;
-use super::draw::{Draw, Intent, Need, Scope};
+use super::draw::{Draw, Intent, Need, Scope, provider_user_number};
 use super::model::Plan;
 use super::model::{
     Canary, Credential, Grant, Holder, Kind, Knowledge, Link, Message, Place, Subject, Webhook,
@@ -366,7 +366,7 @@ impl Explorer {
             }
 
             if let Some(name) = intent.provider_user {
-                self.model.record(Subject::SignedOnAs(account, name), 1, event);
+                self.model.record(Subject::SignedOnAs(account), provider_user_number(name), event);
             }
             let earlier =
                 intent.provider_user.and_then(|it| self.model.provider_users.insert(it, account));

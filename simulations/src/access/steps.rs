@@ -18,7 +18,7 @@ use chatty_protocol::features::effect;
 
 use super::Explorer;
 use super::cluster::SERVERS;
-use super::draw::{Dice, Draw, ISSUER, Need, PROVIDER_USERS, Scope};
+use super::draw::{Dice, Draw, ISSUER, Need, PROVIDER_USERS, Scope, provider_user_number};
 use super::model::{Inactivity, Kind, Subject};
 use super::requests::Generate;
 
@@ -281,9 +281,9 @@ impl Explorer {
         let Some(&account) = self.model.provider_users.get(name) else { return false };
         let known = self.knowledge(server);
         let is_refused = known.has_lapsed(account) && known.holds(Subject::Refused(account));
-        // During a partition, this server may know the account only as another user of the provider.
+        // If the sides of a partition linked the account to different users, the last known one counts.
         let is_linked = known.holds(Subject::Linked(account))
-            && known.holds(Subject::SignedOnAs(account, name));
+            && known.value(Subject::SignedOnAs(account)) == provider_user_number(name);
         if !is_linked
             || is_refused
             || known.inactivity(account) == Some(Inactivity::Deleted)

@@ -136,7 +136,7 @@ impl<'a> Grantor<'a> {
     /// founder, so it doesn't matter whether they have left and rejoined.
     fn stayed_founder(&self, room: RoomId) -> bool {
         // When a founder's account is deleted, the room passes on without a write to its registers.
-        let inherited_since_grant = self.state.founder_deletion(room) > Some(self.granted_at);
+        let inherited_since_grant = self.state.inherited_at(room) > Some(self.granted_at);
 
         self.state.founder(room) == Some(self.account)
             && self.is_unchanged(registers::founder(room).raw())

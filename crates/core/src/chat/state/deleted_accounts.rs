@@ -19,7 +19,7 @@ use crate::bugs::bug;
 use crate::chat::registers;
 use crate::chat::registers::{BANS, QUIET, ROOM};
 use crate::store::deleted_accounts::{PERSONAL_FEATURES, deletion_registers};
-use crate::store::register::{Membership, RegisterKey};
+use crate::store::register::{Membership, Register, RegisterKey};
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
@@ -64,7 +64,7 @@ impl ReplicatedState {
 
     /// The event since which a room needs an heir: the deletion of its founder, or the transfer of
     /// the room to an app. Returns `None` if there is no such event.
-    pub(crate) fn founder_deletion(&self, room: RoomId) -> Option<Key> {
+    fn founder_deletion(&self, room: RoomId) -> Option<Key> {
         // Group conversations have no creator and no heir. Nor has a room whose creation has not
         // arrived yet.
         self.creator(room)?;
@@ -73,6 +73,34 @@ impl ReplicatedState {
             return self.written_by(&registers::founder(room).raw());
         }
         self.account_deletion(founder)
+    }
+
+    /// When a room passed to its current heir: at the deletion of its founder, or at that of an
+    /// earlier heir. Returns `None` if the room has no heir.
+    pub(crate) fn inherited_at(&self, room: RoomId) -> Option<Key> {
+        let founder_deletion = self.founder_deletion(room)?;
+        let heir = self.heirs.get(&room)?;
+
+        // A deleted account's membership and role are still stored, although they have no effect.
+        let came_before_heir = |account: AccountId| {
+            let Some((joined, Membership::Joined)) = self.stored_membership(room, account) else {
+                return false;
+            };
+            let was_moderator = match self.registers.get(&RegisterKey::Role(room, account)) {
+                Some(Register::Role { rank, .. }) => *rank >= Rank::Op,
+                _ => self.creator(room) == Some(account),
+            };
+            let precedence = if was_moderator { Precedence::Moderator } else { Precedence::Member };
+            joined <= founder_deletion && Heir { precedence, joined, account } < *heir
+        };
+
+        let member = |bits| RegisterKey::Member(room, AccountId::new(bits));
+        let deletions =
+            self.registers.range(member(0)..=member(u128::MAX)).filter_map(|(key, _)| {
+                let RegisterKey::Member(_, account) = *key else { return None };
+                self.account_deletion(account).filter(|_| came_before_heir(account))
+            });
+        deletions.chain([founder_deletion]).max()
     }
 
     /// Removes a deleted account's name, personal registers and memberships, and chooses heirs for

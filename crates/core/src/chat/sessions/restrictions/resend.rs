@@ -22,6 +22,9 @@ use crate::wire::session::{ErrorReason, Item, Plain};
 /// The context with which the cluster's token key encrypts a restriction. Data that was encrypted
 /// for another purpose does not decrypt with it.
 const PURPOSE: &str = "chatty 1 restrictions";
+/// A sealed restriction is padded to a multiple of this, so that its size doesn't reveal the length
+/// of a name in it.
+const PADDED_TO_BYTES: usize = 512;
 /// The maximum number of resends that wait for the disk. Further ones are refused as busy.
 pub(super) const WAITING_MAX: usize = 4096;
 
@@ -43,7 +46,10 @@ pub(super) struct CarriedRestriction {
 impl CarriedRestriction {
     /// Encrypts the restriction, so that only servers of this cluster can read it.
     pub(super) fn seal(&self, node: &Node) -> Vec<u8> {
-        node.config.token_key.encrypt(PURPOSE, &to_bytes(self))
+        // Decoding ignores the padding.
+        let mut bytes = to_bytes(self);
+        bytes.resize(bytes.len().next_multiple_of(PADDED_TO_BYTES), 0);
+        node.config.token_key.encrypt(PURPOSE, &bytes)
     }
 
     /// Decrypts a restriction. Returns `None` unless a server of this cluster has sealed it.

@@ -298,6 +298,22 @@ fn namesake_does_not_inherit_an_empty_room() {
 }
 
 #[test]
+fn second_heir_has_held_the_room_only_since_the_first_was_deleted() {
+    let (mut cluster, _) = Cluster::new();
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.guest(1, nick));
+    for user in [&ann, &bob, &cid] {
+        cluster.join(user);
+    }
+    cluster.succeeds(&ann, &Appoint { room: tea(), account: cid.account, rank: Rank::Op });
+    cluster.delete_own(&ann, false);
+    cluster.delete_own(&cid, false);
+
+    let state = cluster.converged();
+    assert_eq!(state.founder(tea()), Some(bob.account));
+    assert_eq!(state.inherited_at(tea()), state.account_deletion(cid.account));
+}
+
+#[test]
 fn direct_conversation_ends_with_its_last_message() {
     let (mut cluster, olga) = Cluster::new();
     let ann = cluster.guest(1, "ann");
