@@ -488,7 +488,7 @@ impl ReplicatedState {
 
     /// [`Rank::Op`] if an account was made a moderator of a room or created it, and has not lost
     /// that role since. Otherwise [`Rank::Member`].
-    fn role(&self, room: RoomId, account: AccountId) -> Rank {
+    pub(crate) fn role(&self, room: RoomId, account: AccountId) -> Rank {
         let role_register = RegisterKey::Role(room, account);
         let (rank, granting_register) = match self.registers.get(&role_register) {
             // A role never makes its holder the founder.

@@ -85,10 +85,10 @@ impl<'a> Grantor<'a> {
         self.was_owner || (!was_suspended && is_suspension_unchanged && stayed_internal)
     }
 
-    /// Whether the grantor has had the same rank in a room ever since the grant, and that rank is
-    /// moderator or higher.
+    /// Whether the grantor has been a moderator of a room ever since the grant. Their rank can't
+    /// tell, because it also rises when they inherit the room.
     fn kept_moderator_rank(&self, room: RoomId) -> bool {
-        self.state.rank(room, self.account) >= Rank::Op
+        self.state.role(room, self.account) == Rank::Op
             && self.is_unchanged(RegisterKey::Role(room, self.account))
     }
 
