@@ -66,6 +66,53 @@ pub struct PostAlerts {
     pub reports: Vec<Report>,
 }
 
+/// Posts or resolves an alert that its sender identifies by a key, without a start time. The HTTP
+/// gateway sends it without an `Attach`, because the secret authorizes it.
+///
+/// - Response: `Done`. The session's next request waits until the servers that are linked to this
+///   one have the alert.
+// It is declared as `Reads` although it writes, because a retry finds the alert by its key.
+#[request(249, Reads)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct PostKeyedAlert {
+    /// The webhook's secret, which is the end of its URL.
+    pub secret: Secret,
+    /// The alert. Its fingerprint is the hash of its key. Any `resolved_ms` marks it as resolved,
+    /// and the server replaces both of its times.
+    pub report: Report,
+}
+
+/// Says that the HTTP gateway has refused a request to a paging webhook, so that its alerts may be
+/// lost. The server posts an alert about that, at most once a day for each webhook and cause.
+///
+/// - Response: `Done`.
+#[request(250, Reads)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct ReportLostAlerts {
+    /// The webhook's secret, which is the end of its URL.
+    pub secret: Secret,
+    /// Why the request was refused.
+    pub cause: LossCause,
+}
+
+/// Why some alerts of a paging webhook may not be handled like the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum LossCause {
+    /// A request was too large.
+    TooLarge,
+    /// A request, or an alert in it, could not be understood.
+    Invalid,
+    /// A request's body did not arrive in time.
+    TimedOut,
+    /// The webhook has exceeded its rate limit. Not every sender retries.
+    TooFast,
+    /// The webhook has more open alerts than a server holds in memory.
+    TooManyOpen,
+}
+
 /// Acknowledges all open alerts of a room.
 ///
 /// - Response: `Done`.
