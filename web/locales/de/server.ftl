@@ -516,6 +516,7 @@ ntfy-unreachable = der Server erreicht ntfy nicht oder vertraut dessen Zertifika
 ntfy-rejected = ntfy hat das abgelehnt; prüfe das Thema und das Zugriffstoken
 paging-alerts-open = offene Alarme rufen diese Gruppe noch; bestätige sie zuerst
 paging-would-stop = das würde die Alarmierung durch den Webhook { $id } beenden; widerrufe ihn zuerst
+paging-name-in-use = der Webhook { $id } alarmiert noch eine entfernte Gruppe mit diesem Namen; widerrufe ihn zuerst
 alert-not-yours = nur wer alarmiert wird oder als Vollmitglied hier schreiben darf, kann einen Alarm bestätigen
 paging-forbidden = nur Administratoren und die Bearbeiter einer Gruppe können sie von einem Webhook alarmieren lassen
 limit-paging-webhooks = dieser Chat hat die Grenze von { $max } alarmierenden Webhooks erreicht; widerrufe einen

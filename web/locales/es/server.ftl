@@ -540,6 +540,7 @@ ntfy-unreachable = el servidor no llega a ntfy o no confía en su certificado; p
 ntfy-rejected = ntfy lo ha rechazado; comprueba el tema y el token de acceso
 paging-alerts-open = aún hay alertas abiertas que avisan a ese grupo; confírmalas primero
 paging-would-stop = eso detendría los avisos del webhook { $id }; revócalo primero
+paging-name-in-use = el webhook { $id } aún avisa a un grupo eliminado con ese nombre; revócalo primero
 alert-not-yours = solo puede confirmar una alerta quien recibe el aviso o un miembro pleno que pueda escribir aquí
 paging-forbidden = solo un administrador o un editor de un grupo puede hacer que un webhook lo avise
 limit-paging-webhooks = este chat ha alcanzado el límite de { $max } webhooks de avisos; revoca uno

@@ -520,6 +520,7 @@ ntfy-unreachable = le serveur ne joint pas ntfy, ou ne se fie pas à son certifi
 ntfy-rejected = ntfy l’a refusé ; vérifiez le sujet et le jeton d’accès
 paging-alerts-open = des alertes ouvertes appellent encore ce groupe ; prenez-les d’abord en compte
 paging-would-stop = cela arrêterait les appels du webhook { $id } ; révoquez-le d’abord
+paging-name-in-use = le webhook { $id } appelle encore un groupe supprimé de ce nom ; révoquez-le d’abord
 alert-not-yours = seule une personne appelée, ou un membre à part entière qui peut écrire ici, peut prendre en compte une alerte
 paging-forbidden = seul un administrateur ou un éditeur d’un groupe peut le faire appeler par un webhook
 limit-paging-webhooks = ce chat a atteint la limite de { $max } webhooks d’astreinte ; révoquez-en un

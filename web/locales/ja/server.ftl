@@ -528,6 +528,7 @@ ntfy-unreachable = サーバーが ntfy に接続できないか、その証明�
 ntfy-rejected = ntfy に拒否されました。トピックとアクセストークンを確認してください
 paging-alerts-open = 未確認のアラートがまだこのグループを呼び出しています。先に確認してください
 paging-would-stop = Webhook { $id } の呼び出しが止まります。先に取り消してください
+paging-name-in-use = Webhook { $id } は、削除された同名のグループをまだ呼び出しています。先に取り消してください
 alert-not-yours = アラートを確認できるのは、呼び出された人か、ここに投稿できる正規メンバーだけです
 paging-forbidden = Webhook でグループを呼び出せるようにできるのは、管理者かそのグループの編集者だけです
 limit-paging-webhooks = 呼び出し用 Webhook が上限の { $max } 個に達しました。1つ取り消してください

@@ -503,6 +503,11 @@ registers! {
         /// The room's shadows can be erased, because it is deleted or none of its writes can be void.
         creation_settled(room: RoomId) at (room, 0) => (), First;
     }
+    USER_GROUP_RECREATED = 100 since 8, revokes Nothing, notifies [] {
+        /// A new group has taken the name of a removed one. Earlier fallbacks to or from that name
+        /// were meant for the removed group.
+        user_group_recreated(name: &str) at (cluster(), hash(&fold(name))) => (), Last;
+    }
 }
 
 /// The subject of the `status` register, which follows the subjects of the [`ProfileField`]s.

@@ -44,8 +44,18 @@ impl ReplicatedState {
 
     /// A group's fallback. Returns `None` if it has none, or if the fallback group was removed.
     pub(crate) fn fallback(&self, name: &str) -> Option<Fallback> {
-        let fallback = self.get(registers::user_group_fallback(name)).flatten();
-        fallback.filter(|fallback| self.user_group(&fallback.group).is_some())
+        let register = registers::user_group_fallback(name);
+        let fallback = self.get(register).flatten()?;
+
+        // A fallback from the other side of a partition can arrive after one of its two groups was
+        // replaced. `None` sorts first, so a group that was never replaced passes the comparison.
+        let set_at = self.winner(&register.raw());
+        let was_replaced =
+            |group: &str| self.winner(&registers::user_group_recreated(group).raw()) > set_at;
+        let is_valid = self.user_group(&fallback.group).is_some()
+            && !was_replaced(name)
+            && !was_replaced(&fallback.group);
+        is_valid.then_some(fallback)
     }
 
     /// The names of all groups, sorted. Returns `None` if there has never been a group, and an

@@ -10,7 +10,7 @@ pub use chatty_protocol::features::members::user_groups::*;
 
 use crate::chat::author::Author;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
-use crate::chat::features::room::paging;
+use crate::chat::features::room::paging::{self, group_names};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
@@ -98,6 +98,7 @@ fn check_new_group(context: &mut RequestContext<'_>, name: &str) -> Result<(), R
         );
         return Err((code, reason));
     }
+    group_names::check_name_unpaged(context, name)?;
 
     let full = text!(
         "limit-user-groups",
@@ -159,6 +160,10 @@ impl FeatureHandler for SetUserGroup {
             context.audit(entry);
         }
 
+        if is_new {
+            group_names::prepare_new_group(context, name)?;
+        }
+
         // Only the last write may carry the request's ID, because a retry is skipped once that ID
         // is stored. `change` adds the ID, and an author without a session has none.
         if let Some(members) = members {
@@ -208,9 +213,9 @@ impl FeatureHandler for RemoveUserGroup {
         paging::check_group_unused(context, name)?;
         context.audit(Draft::new(AuditAction::UserGroupRemoved, account).detail(name));
 
-        // Clear the paging fallback and the members, so that a new group of this name doesn't
+        // Clear the paging fallbacks and the members, so that a new group of this name doesn't
         // inherit them. Again, only the last write carries the request's ID.
-        paging::forget_fallback(context, name)?;
+        group_names::forget_fallbacks(context, name)?;
         context.change_as(
             Author::without_session(account),
             registers::user_group_members(name),

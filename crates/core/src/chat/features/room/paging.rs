@@ -7,9 +7,11 @@
 //! *acknowledges* it with a ✅ reaction. A group can have a *fallback*: another group that is paged
 //! after a delay.
 //!
+//! - `group_names.rs` keeps a new user group from taking over the pages of a removed one.
 //! - `post.rs` turns the monitoring system's reports into messages and edits.
 //! - `status.rs` says who would be paged, and what is broken.
 
+pub(crate) mod group_names;
 mod post;
 pub(crate) mod status;
 
@@ -20,7 +22,6 @@ use std::collections::BTreeMap;
 
 use super::webhooks::{StoredWebhook, pay_scan};
 use crate::chat::access::Permission;
-use crate::chat::author::Author;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
@@ -263,21 +264,6 @@ impl FeatureHandler for SetFallback {
         context.done();
         Ok(())
     }
-}
-
-/// Removes the fallback of a group that is being removed, so that a new group of that name doesn't
-/// inherit it.
-pub(crate) fn forget_fallback(
-    context: &mut RequestContext<'_>,
-    group: &str,
-) -> Result<(), Refusal> {
-    let register = registers::user_group_fallback(group);
-    // The outer `Option` is `None` if no fallback was ever set, and the inner if it was removed.
-    let has_fallback = context.state().get(register).flatten().is_some();
-    if has_fallback {
-        context.change_as(Author::without_session(context.account()), register, &None)?;
-    }
-    Ok(())
 }
 
 /// Returns the current timeline entry of each alert in a room that may be open.

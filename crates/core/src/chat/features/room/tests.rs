@@ -8,6 +8,7 @@ mod mode_updates;
 mod modes;
 mod naming;
 mod organising;
+mod paged_groups;
 mod paging;
 mod room_lists;
 mod webhooks;
