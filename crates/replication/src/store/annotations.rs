@@ -349,6 +349,13 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
                 None => groups.push((&reaction.emoji, vec![user])),
             }
         }
+
+        // Only a person who is listed by name acknowledges an alert, so bots must not crowd them out.
+        for (emoji, users) in &mut groups {
+            if *emoji == ACKNOWLEDGEMENT && users.len() > REACTORS_NAMED {
+                users.sort_by_key(|(account, _)| account.is_bot());
+            }
+        }
         Ok(groups.into_iter().map(|(emoji, users)| Reaction::new(emoji, users)).collect())
     }
 
