@@ -518,6 +518,7 @@ paging-alerts-open = offene Alarme rufen diese Gruppe noch; bestätige sie zuers
 paging-would-stop = das würde die Alarmierung durch den Webhook { $id } beenden; widerrufe ihn zuerst
 paging-name-in-use = der Webhook { $id } alarmiert noch eine entfernte Gruppe mit diesem Namen; widerrufe ihn zuerst
 alert-not-yours = nur wer alarmiert wird oder als Vollmitglied hier schreiben darf, kann einen Alarm bestätigen
+acknowledgement-not-clearable = eine Bestätigung kann nur die Person entfernen, die sie hinzugefügt hat
 paging-forbidden = nur Administratoren und die Bearbeiter einer Gruppe können sie von einem Webhook alarmieren lassen
 limit-paging-webhooks = dieser Chat hat die Grenze von { $max } alarmierenden Webhooks erreicht; widerrufe einen
 no-such-paging-webhook = kein alarmierender Webhook hat diese ID

@@ -567,6 +567,7 @@ paging-alerts-open = open alerts still page that group; acknowledge them first
 paging-would-stop = that would stop the pages of the webhook { $id }; revoke it first
 paging-name-in-use = the webhook { $id } still pages a removed group of that name; revoke it first
 alert-not-yours = only someone who is paged, or a full member who can post here, can acknowledge an alert
+acknowledgement-not-clearable = an acknowledgement can't be cleared; only the person who added it can remove it
 paging-forbidden = only an administrator or one of a group's editors can make a webhook page it
 limit-paging-webhooks = this chat has reached the limit of { $max } paging webhooks; revoke one
 no-such-paging-webhook = no paging webhook has that ID

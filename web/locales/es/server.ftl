@@ -542,6 +542,7 @@ paging-alerts-open = aún hay alertas abiertas que avisan a ese grupo; confírma
 paging-would-stop = eso detendría los avisos del webhook { $id }; revócalo primero
 paging-name-in-use = el webhook { $id } aún avisa a un grupo eliminado con ese nombre; revócalo primero
 alert-not-yours = solo puede confirmar una alerta quien recibe el aviso o un miembro pleno que pueda escribir aquí
+acknowledgement-not-clearable = solo la persona que añadió una confirmación puede quitarla
 paging-forbidden = solo un administrador o un editor de un grupo puede hacer que un webhook lo avise
 limit-paging-webhooks = este chat ha alcanzado el límite de { $max } webhooks de avisos; revoca uno
 no-such-paging-webhook = ningún webhook de avisos tiene ese ID

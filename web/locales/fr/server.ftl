@@ -522,6 +522,7 @@ paging-alerts-open = des alertes ouvertes appellent encore ce groupe ; prenez-le
 paging-would-stop = cela arrêterait les appels du webhook { $id } ; révoquez-le d’abord
 paging-name-in-use = le webhook { $id } appelle encore un groupe supprimé de ce nom ; révoquez-le d’abord
 alert-not-yours = seule une personne appelée, ou un membre à part entière qui peut écrire ici, peut prendre en compte une alerte
+acknowledgement-not-clearable = seule la personne qui a ajouté une prise en compte peut la retirer
 paging-forbidden = seul un administrateur ou un éditeur d’un groupe peut le faire appeler par un webhook
 limit-paging-webhooks = ce chat a atteint la limite de { $max } webhooks d’astreinte ; révoquez-en un
 no-such-paging-webhook = aucun webhook d’astreinte n’a cet identifiant

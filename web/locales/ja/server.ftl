@@ -530,6 +530,7 @@ paging-alerts-open = 未確認のアラートがまだこのグループを呼�
 paging-would-stop = Webhook { $id } の呼び出しが止まります。先に取り消してください
 paging-name-in-use = Webhook { $id } は、削除された同名のグループをまだ呼び出しています。先に取り消してください
 alert-not-yours = アラートを確認できるのは、呼び出された人か、ここに投稿できる正規メンバーだけです
+acknowledgement-not-clearable = 確認を取り消せるのは、それを付けた本人だけです
 paging-forbidden = Webhook でグループを呼び出せるようにできるのは、管理者かそのグループの編集者だけです
 limit-paging-webhooks = 呼び出し用 Webhook が上限の { $max } 個に達しました。1つ取り消してください
 no-such-paging-webhook = その ID の呼び出し用 Webhook はありません

@@ -1,5 +1,6 @@
 //! Tests of creating, naming and organising rooms.
 
+mod acknowledgements;
 mod basics;
 mod created_twice;
 mod creation;

@@ -10,7 +10,7 @@
 //!
 //! An *acknowledgement* is a check mark reaction that confirms an urgent message or an *alert*,
 //! which is the message of a webhook that pages a user group. It has its own rules for who may add
-//! it.
+//! it, and only the user who added it can remove it.
 
 pub use chatty_protocol::features::timeline::annotations::{
     ClearReaction, DeleteMessage, EMOJI_PER_USER_MAX, EditMessage, MessagesStale, REACTIONS_MAX,
@@ -26,6 +26,7 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, 
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::message_lookup::MessageLookup;
 use crate::text;
+use crate::types::alert::acknowledgers;
 use crate::types::annotation::{
     AnnotationKind, EMOJI_BYTES_MAX, check_reaction, custom_emoji_name,
 };
@@ -376,6 +377,14 @@ impl FeatureHandler for ClearReaction {
     /// those users, so the request runs again until the reaction is gone.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(details) = find(context, self.message)? else { return Ok(()) };
+        if without_selector(&self.emoji) == ACKNOWLEDGEMENT && has_acknowledgement(&details) {
+            let reason = text!(
+                "acknowledgement-not-clearable",
+                "an acknowledgement can't be cleared; only the person who added it can remove it"
+            );
+            return Err((ErrorReason::Forbidden, reason));
+        }
+
         let reactions = details.annotations.unwrap_or_default().reactions;
         let is_requested = |reaction: &Reaction| {
             without_selector(&reaction.emoji) == without_selector(&self.emoji)
@@ -404,6 +413,16 @@ impl FeatureHandler for ClearReaction {
         context.rerun_when_durable();
         Ok(())
     }
+}
+
+/// Whether a message is an alert or an urgent message that someone has acknowledged. A resolved
+/// alert counts too, because it would page again without its acknowledgement if it fired again.
+fn has_acknowledgement(details: &MessageDetails) -> bool {
+    let Some(annotations) = &details.annotations else { return false };
+    if details.extensions.alert().is_some() {
+        return acknowledgers(&annotations.reactions).next().is_some();
+    }
+    details.attention.urgent_for.iter().any(|(user, _)| details.is_acknowledged_by(*user))
 }
 
 /// An emoji without the variation selector that asks for a colour picture. Keyboards differ in
