@@ -13,11 +13,13 @@
 //!
 //! - `post` converts items to *posts*: what a conversation shows, such as a message or a reaction.
 //! - `receive` decides which posts a client gets, and `render` turns a post into lines.
+//! - `alerts` leaves out the edits that only repeat an alert's state.
 //! - `replay` tracks what the client has received, and fetches what it missed.
 //! - `history` handles `CHATHISTORY`, and `read_marker` handles `MARKREAD`.
 //!
 //! In both directions, `formatting` converts texts and `msgid` converts message IDs.
 
+mod alerts;
 mod annotate;
 mod formatting;
 mod history;

@@ -6,6 +6,8 @@
 pub mod activity;
 #[doc(hidden)]
 pub mod alert;
+#[doc(hidden)]
+pub mod alert_repeats;
 pub mod annotation;
 pub mod attention;
 pub mod audit;

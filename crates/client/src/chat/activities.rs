@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 
 use chatty_protocol::client::{Client, ClientEvent};
 use chatty_protocol::id::RoomId;
+use chatty_protocol::types::alert_repeats::RepeatFilter;
 use chatty_protocol::types::message::MessageUpdate;
 
 use crate::activity::{Activity, DetailedMessage, MessageChange};
@@ -25,6 +26,7 @@ pub(super) struct ActivityDecoder {
     /// The names of direct conversations, such as `@ann`. An update has only its conversation's ID,
     /// and the client only knows the names of rooms.
     direct_names: BTreeMap<RoomId, String>,
+    repeats: RepeatFilter,
 }
 
 impl ActivityDecoder {
@@ -38,6 +40,7 @@ impl ActivityDecoder {
             let own_account = client.account().unwrap_or_default();
             // An entry that is not a message, such as a join, becomes a plain event below.
             if let Some(message) = DetailedMessage::of(entry, *late, room_name, own_account) {
+                self.repeats.record_message(&entry.event);
                 let is_direct = message.to.is_some();
                 if is_direct {
                     self.remember_direct_name(message.room_id, message.room.clone());
@@ -51,12 +54,18 @@ impl ActivityDecoder {
     /// Converts an update. A change to a message gains the name of its conversation, if known.
     pub(super) fn update(&mut self, update: LiveUpdate, client: &Client) -> Activity {
         match update {
-            LiveUpdate::Message(update) => {
+            LiveUpdate::Message(mut update) => {
+                if !self.repeats.passes(&update) {
+                    update.cause = None;
+                }
                 let room = self.learn_conversation_name(&update, client);
                 Activity::Changed(MessageChange { room, update })
             }
             LiveUpdate::Typing(typing) => Activity::Typing(typing),
-            LiveUpdate::Stale(stale) => Activity::Stale(stale),
+            LiveUpdate::Stale(stale) => {
+                self.repeats.clear();
+                Activity::Stale(stale)
+            }
         }
     }
 

@@ -22,6 +22,7 @@ use chatty_protocol::time::Key;
 use chatty_protocol::types::message::{MessageAction, MessageRef, MessageUpdate};
 use chatty_protocol::types::message_style::Manner;
 
+use super::alerts::AlertState;
 use super::render::Cache;
 use super::{formatting, msgid};
 use crate::line::{TAGS_BYTES_MAX, parse_tags};
@@ -52,6 +53,8 @@ pub(crate) struct Post {
     /// The keys and unescaped values of the client tags.
     pub(super) tags: Vec<(String, String)>,
     pub(super) content: Content,
+    /// The alert's state, if the post is an alert or an edit of one.
+    pub(super) alert: Option<AlertState>,
     /// The rendered lines, which clients with the same capabilities share.
     pub(super) cache: Cache,
 }
@@ -115,7 +118,7 @@ impl Post {
     fn new(room: RoomId, author: Author, stamp: Option<Stamp>, content: Content) -> Self {
         let tags = Vec::new();
         let cache = Cache::default();
-        Self { room, author, recipient: None, stamp, key: None, tags, content, cache }
+        Self { room, author, recipient: None, stamp, key: None, tags, content, alert: None, cache }
     }
 
     /// The post for a timeline entry, or `None` if the entry is not a message.
@@ -170,7 +173,9 @@ impl Post {
         let stamp = Stamp { mid: event.mid, time_ms: event.hlc.ms() };
         let author = Author::new(user(event.actor), &author_name);
         let post = Self::new(event.room, author, Some(stamp), content);
-        Some(Self { recipient, key: Some(entry.key()), tags, ..post })
+        let message = MessageRef::new(event.actor, event.mid);
+        let alert = AlertState::of_message(message, &details.extensions);
+        Some(Self { recipient, key: Some(entry.key()), tags, alert, ..post })
     }
 
     /// The post for a feature's update, or `None` if the update shows nothing in a conversation.
@@ -230,13 +235,16 @@ impl Post {
         };
 
         let mut tags = Vec::from(reply_tags(message));
+        let mut alert = None;
         let content = match cause.action {
             MessageAction::Edited => {
                 let edit = update.annotations.edit?;
+                alert = AlertState::of(message, &edit.extensions);
+
                 // An app streams an answer as a series of edits, each with the whole text so far.
                 // Show only the complete answer, which has a layout or buttons.
                 let is_complete = edit.extensions.layout().is_some() || !edit.buttons.is_empty();
-                if edit.extensions.is_streamed() && !is_complete {
+                if edit.extensions.is_streamed() && !is_complete && alert.is_none() {
                     return None;
                 }
                 let new_text = formatting::from_stored(&edit.text);
@@ -267,7 +275,7 @@ impl Post {
         let author = Author::new(user(cause.account), &cause.nick);
         let stamp = Stamp { mid: cause.mid, time_ms: cause.time_ms };
         let post = Self::new(room, author, Some(stamp), content);
-        Some(Self { recipient, tags, ..post })
+        Some(Self { recipient, tags, alert, ..post })
     }
 }
 

@@ -15,6 +15,7 @@ use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::{Item, RawUpdate};
 use chatty_protocol::types::message::MessageRef;
 
+use super::alerts::ResolvedAlerts;
 use super::post::{Content, Post};
 use super::render::Purpose;
 use crate::capabilities::Cap;
@@ -34,6 +35,7 @@ pub(super) struct Inbox {
     peers: Vec<(RoomId, String)>,
     /// The last reason that was given for a deletion, until that deletion arrives.
     pending_reason: Option<Box<PendingReason>>,
+    resolved_alerts: ResolvedAlerts,
 }
 
 /// The reason for a deletion. It is not stored with the deletion, but arrives just before it.
@@ -103,9 +105,15 @@ impl<H: Host> Connection<H> {
         true
     }
 
-    /// Shows a new or missed post, unless its author is blocked or its target is unknown.
+    /// Shows a new or missed post, unless its author is blocked, it only repeats an alert's state,
+    /// or its target is unknown.
     pub(super) fn show_post(&mut self, post: &Post) {
         if self.messages.inbox.hides(post) {
+            return;
+        }
+        if let Some(state) = post.alert
+            && !self.messages.inbox.resolved_alerts.record(state)
+        {
             return;
         }
 

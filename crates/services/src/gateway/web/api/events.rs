@@ -23,6 +23,7 @@ use chatty_core::chat::features::FeatureUpdate as _;
 use chatty_core::chat::features::timeline::annotations::MessagesStale;
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::{Gap, Item, Moved, Shown};
+use chatty_core::types::alert_repeats::RepeatFilter;
 use chatty_core::types::time::Key;
 use chatty_runtime::gateway::local::LocalSession;
 use futures_util::stream;
@@ -84,6 +85,7 @@ pub(super) struct EventStream {
     account: AccountId,
     /// How far the client has been served.
     cursor: Cursor,
+    repeats: RepeatFilter,
     /// A cache of the conversations' names. Each token clears it, so a rename soon takes effect.
     names: BTreeMap<RoomId, String>,
     /// The first text to send, a keep-alive or a `gap` event. `None` once it has been sent.
@@ -126,6 +128,7 @@ pub(super) async fn stream(
         session,
         account: welcome.account,
         cursor: Cursor::new(vector, &durable, running),
+        repeats: RepeatFilter::default(),
         names: BTreeMap::new(),
         greeting: None,
         duration: query.duration.map(|Number(seconds)| Duration::from_secs(seconds)),
@@ -211,6 +214,7 @@ impl EventStream {
                 None
             }
             Item::Gap(Gap { room, since, .. }) => {
+                self.repeats.clear();
                 let room = Some(self.conversation_name(room).await?);
                 // `since` may be the first skipped entry, but `after` is exclusive. So step back by
                 // one.
@@ -247,6 +251,9 @@ impl EventStream {
         // update to its thread's reply count. That update is not sent, and if it advanced the
         // cursor, the reply would be skipped.
         if let Some(update) = entry.event.update() {
+            if !self.repeats.passes(&update) {
+                return Ok(None);
+            }
             let Some(change) = Change::of(update, room) else { return Ok(None) };
             self.cursor.raise(id.log, id.seq);
             return Ok(Some(self.event(change.r#type, &change)));
@@ -255,6 +262,7 @@ impl EventStream {
             Audience::new(&self.gateway, self.account, [entry.event.actor].into()).await?;
         let Some(mut message) = Message::of(&entry, &room, &audience) else { return Ok(None) };
         message.late = late;
+        self.repeats.record_message(&entry.event);
         self.cursor.raise(id.log, id.seq);
         Ok(Some(self.event("message", &message)))
     }

@@ -20,6 +20,7 @@ use chatty_core::chat::features::apps::{
 };
 use chatty_core::id::AccountId;
 use chatty_core::session::{ErrorReason, Item, Line, Moved, Shown};
+use chatty_core::types::alert_repeats::RepeatFilter;
 use chatty_runtime::gateway::local::{LocalSession, Rejection};
 use futures_util::{SinkExt as _, StreamExt as _};
 use hyper::http::request::Parts;
@@ -152,6 +153,7 @@ struct ActiveSocket<'a> {
     session: LocalSession,
     /// The events that have been sent to the app or skipped, whether or not it has confirmed them.
     cursor: Cursor,
+    repeats: RepeatFilter,
     /// The users and conversations that the app has been told about.
     directory: Directory,
     directory_checked_at: Instant,
@@ -230,6 +232,7 @@ impl<'a> ActiveSocket<'a> {
             team,
             session,
             cursor,
+            repeats: RepeatFilter::default(),
             directory,
             directory_checked_at: now,
             awaits_progress: false,
@@ -450,6 +453,7 @@ impl<'a> ActiveSocket<'a> {
             }
             // The server has skipped some entries. They count as one missed event.
             Ok(Item::Gap(_)) => {
+                self.repeats.clear();
                 self.state.missed += 1;
                 self.needs_save = true;
             }
@@ -485,7 +489,8 @@ impl<'a> ActiveSocket<'a> {
 
         if time_ms + AGE_MAX_MS < now_ms {
             self.state.missed += 1;
-        } else {
+        } else if entry.event.update().is_none_or(|update| self.repeats.passes(&update)) {
+            self.repeats.record_message(&entry.event);
             let slack_events =
                 events::to_slack_events(self.client, self.app, self.team, &entry.event).await?;
             for (nth, slack_event) in slack_events.into_iter().enumerate() {
