@@ -11,11 +11,13 @@
 //!
 //! An ID that is derived from an idempotency key is *backdated*: its time is rounded down to the
 //! start of a period of [`Mid::KEYED_PERIOD_MS`]. Such a message is counted at its timestamp
-//! instead. If it is retained, the cutoff must still be before its ID time.
+//! instead. If it is retained, the cutoff must still be before its ID time. The same goes for an
+//! alert, whose ID time comes from its start and can be a day before its timestamp.
 
 use std::collections::BTreeMap;
 
 use chatty_protocol::bugs::bug;
+use chatty_protocol::types::event::Event;
 use chatty_protocol::types::id::{Mid, RoomId};
 use chatty_protocol::types::time::Key;
 
@@ -42,7 +44,7 @@ pub struct RetentionCount {
     /// The total number of messages in `newest`.
     pub found: u64,
     /// A map from each backdated ID time to the time at which its newest message is counted. Both
-    /// are in Unix milliseconds.
+    /// are in Unix milliseconds. The first entry is always that of a message in `newest`.
     pub backdated: BTreeMap<u64, u64>,
     /// Whether the scan is complete.
     pub is_finished: bool,
@@ -70,28 +72,18 @@ impl RetentionCount {
         }
         let (&oldest_ms, _) = self.newest.first_key_value()?;
 
-        // A retained message may be backdated to before `oldest_ms`. Its ID time is then the start
-        // of the last period that begins before `oldest_ms`.
-        if let Some((&id_ms, &counted_ms)) = self.backdated.range(..oldest_ms).next_back()
-            && counted_ms >= oldest_ms
-        {
-            return Some(id_ms);
-        }
-        Some(oldest_ms)
+        // A retained message may be backdated to before `oldest_ms`.
+        let oldest_id_ms = self.backdated.keys().next().copied().unwrap_or(oldest_ms);
+        Some(oldest_id_ms.min(oldest_ms))
     }
 
-    /// Counts the message with this ID and key.
-    fn add(&mut self, mid: Mid, key: Key) {
-        // Only its round time shows that an ID is backdated.
-        let id_ms = mid.unix_ms();
-        let is_backdated = id_ms.is_multiple_of(Mid::KEYED_PERIOD_MS);
-
-        let mut counted_ms = id_ms;
-        if is_backdated && !bug!(BackdatedExpiresFirst) {
-            let period_end_ms = id_ms + Mid::KEYED_PERIOD_MS - 1;
-            counted_ms = key.hlc.ms().clamp(id_ms, period_end_ms);
-            // The scan goes backwards, so a period's newest message is found first.
-            self.backdated.entry(id_ms).or_insert(counted_ms);
+    /// Counts a message.
+    fn add(&mut self, message: &Event) {
+        let id_ms = message.mid.unix_ms();
+        let counted_ms = counted_ms(message);
+        if counted_ms > id_ms {
+            let newest_ms = self.backdated.entry(id_ms).or_default();
+            *newest_ms = counted_ms.max(*newest_ms);
         }
 
         *self.newest.entry(counted_ms).or_default() += 1;
@@ -103,7 +95,30 @@ impl RetentionCount {
         {
             self.found -= oldest.remove();
         }
+
+        // A backdated message that is not among the newest must not hold the cutoff back.
+        let oldest_ms = self.newest.keys().next().copied().unwrap_or_default();
+        while let Some(first) = self.backdated.first_entry()
+            && *first.get() < oldest_ms
+        {
+            first.remove();
+        }
     }
+}
+
+/// The time at which a message is counted, in Unix milliseconds. It is never before the ID time.
+fn counted_ms(message: &Event) -> u64 {
+    let id_ms = message.mid.unix_ms();
+    if message.is_alert() {
+        return message.hlc.ms().max(id_ms);
+    }
+
+    // Only its round time shows that an ID is derived from an idempotency key.
+    if id_ms.is_multiple_of(Mid::KEYED_PERIOD_MS) && !bug!(BackdatedExpiresFirst) {
+        let period_end_ms = id_ms + Mid::KEYED_PERIOD_MS - 1;
+        return message.hlc.ms().clamp(id_ms, period_end_ms);
+    }
+    id_ms
 }
 
 /// Runs one step of a count, and returns the progress after it.
@@ -123,7 +138,7 @@ pub(super) fn advance<S: StoreReader>(
         }
 
         if let Some(entry) = entry_at(store, key)? {
-            count.add(entry.event.mid, key);
+            count.add(&entry.event);
         }
         count.below = key;
     }

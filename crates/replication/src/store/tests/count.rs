@@ -1,7 +1,9 @@
 //! Count-based retention.
 
-use chatty_protocol::types::event::Event;
-use chatty_protocol::types::id::{Log, Mid};
+use chatty_protocol::types::alert::AlertContent;
+use chatty_protocol::types::event::{Event, TrailingFields};
+use chatty_protocol::types::id::{AccountId, Log, Mid};
+use chatty_protocol::types::message::MessageDetails;
 use chatty_protocol::types::time::Hlc;
 
 use super::disk::*;
@@ -50,6 +52,24 @@ fn delayed_message_ages_by_its_id_and_evicts_no_other() {
     let outage = |n| Event { hlc: Hlc::at_ms(MS + 100 + n), ..waited(n, n).1 };
     disk.append(&(1..=40).map(|n| (log(1), outage(n))).collect::<Vec<_>>());
     assert_eq!(stays_from(&disk, 10).0, Some(31));
+}
+
+/// Like [`waited`], for an alert.
+fn alert(n: u64, id: u64) -> (Log, Event) {
+    let (log, event) = waited(n, id);
+    let mut details = MessageDetails::new([0; 16], None);
+    details.extensions.set_alert(&AlertContent::default());
+    let body = details.encode_after(&event.body().unwrap(), &TrailingFields::default());
+    (log, Event { actor: AccountId::of_webhook(1), body, ..event })
+}
+
+#[test]
+fn alert_is_retained_while_it_is_among_the_last_posted() {
+    let mut disk = Disk::default();
+    disk.append(&[1, 2, 3, 4].map(|n| waited(n, n)));
+    disk.append(&[alert(5, 1), alert(6, 3), waited(7, 7)]);
+    let from = [1, 2, 3].map(|keep| stays_from(&disk, keep).0);
+    assert_eq!(from, [Some(7), Some(3), Some(1)]);
 }
 
 #[test]
