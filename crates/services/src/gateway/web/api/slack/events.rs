@@ -18,7 +18,7 @@ use chatty_core::types::message::{MessageAction, MessageUpdate};
 use serde_json::{Value, json};
 
 use super::super::lookup::inspect_as;
-use super::ids::{encode, ts, user_id};
+use super::ids::{encode, posted_ts, ts, user_id};
 use super::objects::{self, Reader};
 use super::{Client, SlackError};
 
@@ -119,7 +119,12 @@ pub(super) async fn to_slack_events(
     };
     slack_event["channel"] = channel.into();
     slack_event["channel_type"] = channel_type.into();
-    slack_event["event_ts"] = slack_event["ts"].clone();
+    // An alert's `ts` comes from its start, which can be long before this event.
+    slack_event["event_ts"] = if event.is_alert() {
+        posted_ts(event.mid, event.hlc).into()
+    } else {
+        slack_event["ts"].clone()
+    };
 
     if correspondent.is_none() && mentions_app(event, app) {
         let mut mention = slack_event.clone();

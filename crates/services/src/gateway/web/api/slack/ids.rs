@@ -16,6 +16,9 @@
 //! A *tick* is the value of the last decimal. Timestamps sort like IDs but have fewer bits, so each
 //! timestamp stands for a range of IDs. The range is wider if an app has rounded the timestamp or
 //! stored it as a float. A lookup succeeds if exactly one message is in the range.
+//!
+//! An alert's ID, and so its timestamp, can be a day older than its message. It therefore has a
+//! second timestamp, from its position in the timeline, which also finds it: see [`posted_ts`].
 
 use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::event::Identity;
@@ -53,6 +56,9 @@ const IGNORED_BITS: u32 = BITS_AFTER_TIME - FRACTION_BITS;
 
 /// How many pages after a deleted message are searched for a reply to it.
 const THREAD_PAGES_MAX: usize = 20;
+
+/// How many messages are searched for a [`posted_ts`]. Each server can have one with the same time.
+const SIMULTANEOUS_MAX: u32 = 16;
 
 /// Writes one of Slack's IDs. `kind` is `U` for a user, `B` for a bot, `A` for an app, `C` for a
 /// room, `D` for the direct conversation with a user, `F` for a file, `Q` for a scheduled message,
@@ -145,6 +151,20 @@ pub(super) fn ts(mid: Mid) -> String {
     format!("{}.{:018}", ticks / TICKS_PER_SECOND, ticks % TICKS_PER_SECOND)
 }
 
+/// The timestamp of the moment at which the message with this ID was posted. These sort like the
+/// messages' positions.
+pub(super) fn posted_ts(mid: Mid, posted_at: Hlc) -> String {
+    // The clock has 48 bits of milliseconds like an ID, and its counter follows them.
+    let low_bits = u128::from(mid.bits() as u64);
+    ts(Mid::new((u128::from(posted_at.bits()) << 64) | low_bits))
+}
+
+/// The time from which a [`posted_ts`] was made. Returns `None` if the timestamp is malformed.
+fn posted_at(ts: &str) -> Option<Hlc> {
+    let (_, last) = id_range(ts)?;
+    Some(Hlc::from_bits((last.bits() >> 64) as u64))
+}
+
 /// A timestamp that an app has sent.
 struct Timestamp {
     /// The time since the Unix epoch, in ticks.
@@ -226,7 +246,26 @@ pub(super) async fn find_message(
             return Ok((entry.identity().ok_or_else(no_message)?, entry));
         }
     }
-    Err(no_message())
+
+    if is_intact { find_alert(call, conversation, ts).await } else { Err(no_message()) }
+}
+
+/// Finds the alert with this [`posted_ts`]. Apps often use an event's `event_ts` as its message's
+/// `ts`, because Slack makes them equal.
+async fn find_alert(
+    call: &mut Call,
+    conversation: &Conversation,
+    ts: &str,
+) -> Result<(Identity, Line), SlackError> {
+    let hlc = posted_at(ts).ok_or_else(no_message)?;
+    let selection = Selection::After { key: Key { hlc, ..Key::MIN }, limit: SIMULTANEOUS_MAX };
+    let entries = call.select(conversation, selection).await?.lines;
+
+    let found = entries
+        .into_iter()
+        .find(|entry| entry.event.is_alert() && posted_ts(entry.event.mid, entry.event.hlc) == ts);
+    let entry = found.ok_or_else(no_message)?;
+    Ok((entry.identity().ok_or_else(no_message)?, entry))
 }
 
 /// Like [`find_message`], but also finds the deleted first message of a thread. The entry is `None`
@@ -304,6 +343,23 @@ pub(super) async fn find_channel(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn posted_timestamps_follow_the_timeline_and_lead_back_to_it() {
+        let now_ms = 1_800_000_000_123;
+        let mut previous = ts(Mid::at(now_ms - 1, u128::MAX));
+        for counter in 0..100 {
+            // Each alert started earlier than the one that was posted before it.
+            let mid = Mid::at(now_ms - 600_000 * (counter + 1), 0x1234_5678_9abc_def0);
+            let hlc = Hlc::from_bits(Hlc::at_ms(now_ms).bits() + counter);
+            let posted = posted_ts(mid, hlc);
+
+            assert_eq!(unix_ms(&posted), Some(now_ms));
+            assert_eq!(posted_at(&posted), Some(hlc));
+            assert!(is_earlier(&previous, &posted));
+            previous = posted;
+        }
+    }
 
     #[test]
     fn ids_and_timestamps_lead_back() {
