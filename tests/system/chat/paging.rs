@@ -26,6 +26,11 @@ impl Team {
         let cluster = TestCluster::up(servers);
         cluster.wait_linked();
         let ann = cluster.owner("ann");
+        Self::in_cluster(cluster, ann)
+    }
+
+    /// Sets the team up in a running cluster that Ann owns.
+    fn in_cluster(cluster: TestCluster, ann: TestUser) -> Self {
         let [bob, cid] = ["bob", "cid"].map(|nick| cluster.user(nick));
         for user in [&ann, &bob, &cid] {
             user.ok(&["join", "alerts"]);
