@@ -304,7 +304,7 @@ fn second_heir_has_held_the_room_only_since_the_first_was_deleted() {
     for user in [&ann, &bob, &cid] {
         cluster.join(user);
     }
-    cluster.succeeds(&ann, &Appoint { room: tea(), account: cid.account, rank: Rank::Op });
+    cluster.promote(&ann, "cid");
     cluster.delete_own(&ann, false);
     cluster.delete_own(&cid, false);
 
