@@ -99,7 +99,7 @@ enum Command {
 struct Selection {
     /// Run only this script.
     script: Option<String>,
-    /// How many seeds.
+    /// How many seeds. An expensive script runs with fewer, unless it is named.
     #[arg(long, default_value_t = 20)]
     seeds: u64,
 }
@@ -186,12 +186,13 @@ fn directed(seeds: u64) -> ExitCode {
 
 fn run_scripts(scripts: &[Script], selection: &Selection) -> ExitCode {
     let only = selection.script.as_deref();
-    let seeds = selection.seeds;
     std::panic::set_hook(Box::new(|_| {})); // a failed seed prints its own line
 
     let mut code = ExitCode::SUCCESS;
     for script in scripts.iter().filter(|script| only.is_none_or(|only| only == script.name)) {
         let name = script.name;
+        let seeds_max = if only.is_some() { u64::MAX } else { script.seeds_max };
+        let seeds = selection.seeds.min(seeds_max);
         let failure = |seed| Some((seed, catch_panic(|| script.run(seed)).err()?));
         match (1..=seeds).find_map(failure) {
             Some((seed, Failure { what, at })) => {

@@ -10,6 +10,7 @@ mod recipients;
 mod steps;
 
 use super::script::{Script, push_script as script};
+use paging::{escalation, flapping, frozen, phones, random, storms};
 
 pub(super) use steps::PushScenario;
 
@@ -52,9 +53,19 @@ pub const SCRIPTS: &[Script] = &[
     script("poll-closed", plans::a_poll_is_closed_on_one_side),
     script("poll-reactions", plans::reactions_leave_a_poll_closed),
     script("poll-edits", plans::edits_on_both_sides_make_no_poll),
-    script("paging-escalation", paging::an_alert_escalates_while_servers_are_killed),
-    script("paging-restart", paging::all_servers_restart_before_the_page),
-    script("paging-rota", paging::the_rota_changes),
-    script("paging-partition", paging::the_network_is_partitioned),
-    script("paging-with-faults", paging::faults_happen_at_random),
+    script("paging-escalation", escalation::an_alert_escalates_while_servers_are_killed),
+    script("paging-restart", escalation::all_servers_restart_before_the_page),
+    script("paging-rota", escalation::the_rota_changes),
+    script("paging-partition", escalation::the_network_is_partitioned),
+    script("paging-with-faults", random::faults_happen_at_random),
+    script("paging-with-faults-in-storm", random::faults_happen_during_a_storm).with_few_seeds(),
+    script("paging-storm", storms::a_storm_exceeds_every_limit).with_few_seeds(),
+    script("paging-storm-lost-request", storms::a_lost_request_pages_once),
+    script("paging-phone-outage", phones::the_push_service_is_down),
+    script("paging-phone-revoked", phones::a_token_is_revoked),
+    script("paging-phone-no-route", phones::one_server_has_no_route),
+    script("paging-phone-retry-after", phones::the_push_service_asks_to_wait),
+    script("paging-frozen", frozen::a_thawed_server_has_stale_reports),
+    script("paging-flap", flapping::an_acknowledged_alert_fires_again),
+    script("paging-flap-partition", flapping::an_alert_flaps_across_a_partition),
 ];

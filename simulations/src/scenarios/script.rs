@@ -22,6 +22,8 @@ pub(super) const F: usize = 5;
 
 /// Long enough for a script to act between two steps of the protocol.
 const STEP_MICROS: (u64, u64) = (2000, 1000);
+/// The seeds of a script that is expensive.
+const FEW_SEEDS: u64 = 2;
 
 type Play = fn(&mut ScenarioContext<'_>) -> ScenarioResult;
 type PlayPush = fn(&mut PushScenario<'_>) -> ScenarioResult;
@@ -31,6 +33,8 @@ type PlayPush = fn(&mut PushScenario<'_>) -> ScenarioResult;
 pub struct Script {
     /// Its name on the command line.
     pub name: &'static str,
+    /// The most seeds that it runs with when all scripts of its kind run.
+    pub seeds_max: u64,
     setup: Setup,
     configure: fn(&mut Swarm),
 }
@@ -52,23 +56,32 @@ pub(super) const fn roster_script(
     play: Play,
 ) -> Script {
     let founding = Founding { founders, has_roster: true, has_site: false };
-    Script { name, setup: Setup::Roster { founding, machines, play }, configure: |_| {} }
+    Script {
+        name,
+        setup: Setup::Roster { founding, machines, play },
+        configure: |_| {},
+        seeds_max: u64::MAX,
+    }
 }
 
 /// A script on three servers, in a room that two programs and two front ends watch. Afterwards all servers, programs
 /// and screens must agree with the model.
 pub(super) const fn watched_script(name: &'static str, play: Play) -> Script {
-    Script { name, setup: Setup::Watched(play), configure: |_| {} }
+    Script { name, setup: Setup::Watched(play), configure: |_| {}, seeds_max: u64::MAX }
 }
 
 /// A script on three servers and a push service.
 pub(super) const fn push_script(name: &'static str, play: PlayPush) -> Script {
-    Script { name, setup: Setup::Push(play), configure: |_| {} }
+    Script { name, setup: Setup::Push(play), configure: |_| {}, seeds_max: u64::MAX }
 }
 
 impl Script {
     pub(super) const fn with(self, configure: fn(&mut Swarm)) -> Self {
         Self { configure, ..self }
+    }
+
+    pub(super) const fn with_few_seeds(self) -> Self {
+        Self { seeds_max: FEW_SEEDS, ..self }
     }
 
     pub(super) const fn with_fixed_list(mut self) -> Self {

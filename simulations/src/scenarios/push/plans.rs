@@ -96,14 +96,19 @@ impl PushScenario<'_> {
     /// The room's messages on a server's disk.
     pub(super) fn timeline(&self, n: usize) -> Vec<Line> {
         let disk = &self.stage.world.servers[n].disk;
-        match disk.read(&Query::Page {
-            room: self.room,
-            before: Key::MAX,
-            limit: 100,
-            within: disk.within(),
-        }) {
-            Rows::Page(lines, _) => lines,
-            _ => Vec::new(),
+        let mut timeline = Vec::new();
+        let mut before = Key::MAX;
+        loop {
+            let query = Query::Page { room: self.room, before, limit: 1000, within: disk.within() };
+            let Rows::Page(mut lines, has_more) = disk.read(&query) else { return timeline };
+            let oldest = lines.first().map(Line::key);
+            lines.append(&mut timeline);
+            timeline = lines;
+
+            match oldest {
+                Some(key) if has_more => before = key,
+                _ => return timeline,
+            }
         }
     }
 

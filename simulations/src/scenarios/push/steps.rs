@@ -1,5 +1,6 @@
 //! The users and the push service of a script.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chatty_core::chat::features::Feature;
@@ -9,7 +10,7 @@ use chatty_core::chat::push::rank_score;
 use chatty_core::event::Identity;
 use chatty_core::id::RoomId;
 use chatty_core::session::{Item, Level, Send, Target};
-use chatty_core::time::Key;
+use chatty_core::time::{Key, Time};
 use chatty_core::types::message::Extras;
 use chatty_core::types::push::{Authority, Push, PushOutcome, PushSettings, Subscription};
 
@@ -27,8 +28,23 @@ const ALL_TURNS: u64 = 40;
 /// A request that the push service has received.
 pub(super) struct Attempt {
     pub(super) server: usize,
+    pub(super) at: Time,
     pub(super) push: Push,
     pub(super) outcome: PushOutcome,
+}
+
+impl Attempt {
+    pub(super) fn device(&self) -> &str {
+        device_of(&self.push)
+    }
+}
+
+pub(super) fn endpoint_of(device: &str) -> String {
+    format!("https://{SERVICE}/{device}")
+}
+
+fn device_of(push: &Push) -> &str {
+    push.subscription.endpoint.rsplit('/').next().unwrap_or_default()
 }
 
 /// A world in which Ann and Bob are members of a private room, and Bob has subscribed.
@@ -46,6 +62,8 @@ pub(in crate::scenarios) struct PushScenario<'a> {
     pub(super) room_name: String,
     /// What the push service answers to each server.
     pub(super) responses: [PushOutcome; 3],
+    /// What it answers for some devices, where it would otherwise accept the push.
+    pub(super) broken_devices: BTreeMap<&'static str, PushOutcome>,
     pub(super) attempts: Vec<Attempt>,
 }
 
@@ -59,14 +77,24 @@ impl<'a> PushScenario<'a> {
 
         let responses = [PushOutcome::Accepted; 3];
         let attempts = Vec::new();
-        let mut scenario =
-            Self { stage: context, ranked, ann, bob, cid, room, room_name, responses, attempts };
+        let mut scenario = Self {
+            stage: context,
+            ranked,
+            ann,
+            bob,
+            cid,
+            room,
+            room_name,
+            responses,
+            broken_devices: BTreeMap::new(),
+            attempts,
+        };
         ranked.into_iter().for_each(|n| scenario.enable_push(n));
         scenario.subscribe(scenario.bob.id, "phone")?;
         Ok(scenario)
     }
 
-    fn enable_push(&mut self, n: usize) {
+    pub(super) fn enable_push(&mut self, n: usize) {
         let settings = PushSettings::new(
             Vec::new(),
             Authority::parse(SERVICE).into_iter().collect::<Vec<_>>(),
@@ -90,7 +118,7 @@ impl<'a> PushScenario<'a> {
     }
 
     pub(super) fn subscribe(&mut self, visitor: Visitor, device: &str) -> ScenarioResult {
-        let endpoint = format!("https://{SERVICE}/{device}");
+        let endpoint = endpoint_of(device);
         self.change(
             visitor,
             &SubscribePush::new(Subscription::new(endpoint, vec![4; 65], vec![0; 16])),
@@ -157,14 +185,22 @@ impl<'a> PushScenario<'a> {
         let end = self.stage.world.time + Duration::from_secs(seconds);
         while self.stage.world.time < end {
             self.stage.advance(RESPONSE_TIME)?;
-            for (server, outcome) in self.responses.into_iter().enumerate() {
+            for (server, response) in self.responses.into_iter().enumerate() {
+                if self.stage.world.servers[server].is_paused(self.stage.world.time) {
+                    continue;
+                }
+
                 let now = self.stage.world.now_of(server);
                 while let Some(replica) = &mut self.stage.world.servers[server].replica
                     && let Some(push) = replica.poll_push()
                 {
+                    let outcome = match self.broken_devices.get(device_of(&push)) {
+                        Some(broken) if response == PushOutcome::Accepted => *broken,
+                        _ => response,
+                    };
                     replica.on_push_sent(now, push.id, outcome);
                     self.stage.world.tick_soon(server);
-                    self.attempts.push(Attempt { server, push, outcome });
+                    self.attempts.push(Attempt { server, at: now.time, push, outcome });
                 }
             }
         }
