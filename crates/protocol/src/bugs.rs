@@ -475,6 +475,8 @@ mod seeded {
         ReminderRoundUnnamed = "reminder-round-unnamed",
         /// A server that restarts forgets the open alerts that it has stored.
         AlertForgotten = "alert-forgotten",
+        /// While one webhook's alerts fill a server's memory, those of other webhooks are dropped.
+        StormDisplacesOthers = "storm-displaces-others",
         /// An alert's ID depends on when it was received.
         AlertIdIsFresh = "alert-id-is-fresh",
         /// A server that may be out of date skips writing an alert's state if its own copy has that

@@ -219,6 +219,7 @@ impl Broadcast {
             | Rows::Message(_)
             | Rows::Counted(_)
             | Rows::Expiring(_)
+            | Rows::Alerts(..)
             | Rows::Audit(_)
             | Rows::Plans(_)
             | Rows::Searched(_)

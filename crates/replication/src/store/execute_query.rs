@@ -1,8 +1,8 @@
 //! Executes a [`Query`] against a disk's contents, for both the database and the simulator's disk.
 //!
 //! [`answer`] passes most queries on to other modules. This file itself reads a page of a timeline,
-//! the urgent messages, the messages that wait for an account, and what a reconnecting client
-//! missed.
+//! the urgent messages, the alerts, the messages that wait for an account, and what a reconnecting
+//! client missed.
 //!
 //! - Many queries have a version vector `within`, and return only the events that it covers. A key
 //!   *fits* if its event may be returned.
@@ -29,9 +29,9 @@ use crate::store::scrub;
 
 /// How many bytes of a log are read at once when scanning for a client's missed entries.
 const SCAN_BYTES: usize = 256 * 1024;
-/// A query returns at most this many urgent messages, and at most this many open alerts.
+/// A query returns at most this many urgent messages.
 const URGENT_MAX: usize = 4096;
-/// The scan for urgent messages and alerts ends after this many steps of [`URGENT_MAX`] keys.
+/// The scan for urgent messages ends after this many steps of [`URGENT_MAX`] keys.
 const URGENT_STEPS_MAX: usize = 64;
 /// A page scans at most this many steps, each with as many keys as the page can hold.
 const PAGE_STEPS_MAX: usize = 10;
@@ -76,6 +76,9 @@ pub fn answer<S: StoreReader>(store: &S, query: &Query) -> Result<Rows, S::Error
         }
         Query::Audit(query) => Rows::Audit(query.answer(store)?),
         Query::Urgent { since_ms, within } => urgent(store, *since_ms, within)?,
+        Query::Alerts { before, since_ms, limit, within } => {
+            alerts(store, *before, *since_ms, *limit, within)?
+        }
         Query::Search(query) => Rows::Searched(search::scan(store, query)?),
         Query::Since { cursor, within, rooms, scan_max, bytes_max } => {
             // Imported messages are history, so a client has not missed them.
@@ -115,11 +118,22 @@ fn read_event<S: StoreReader>(store: &S, log: Log, seq: u64) -> Result<Option<En
     Ok(store.events(log, seq, seq, bytes_max)?.into_iter().next())
 }
 
-/// Answers [`Query::Urgent`]: the newest urgent messages and open alerts, oldest first, and whether
-/// open alerts were left out.
+/// The message at `key` in its current state. Returns `None` if it was deleted or has expired, or
+/// if `is_wanted` rejects its event, which saves reading its annotations.
+fn current_message<S: StoreReader>(
+    store: &S,
+    key: Key,
+    is_wanted: impl Fn(&Event) -> bool,
+) -> Result<Option<Line>, S::Error> {
+    let stored = entry_at(store, key)?.filter(|entry| is_wanted(&entry.event));
+    let current = entries_of(store, stored.and_then(|entry| entry.identity()))?.pop();
+    // A deleted message is read as an update.
+    Ok(current.filter(|entry| !entry.event.is_update()))
+}
+
+/// Answers [`Query::Urgent`]: the newest urgent messages, oldest first.
 fn urgent<S: StoreReader>(store: &S, since_ms: u64, within: &Vector) -> Result<Rows, S::Error> {
     let mut messages = Vec::new();
-    let mut alerts = Vec::new();
     let mut below = Key::MAX;
     for _ in 0..URGENT_STEPS_MAX {
         let mut keys = store.keys_before(timeline::urgent(), below, URGENT_MAX)?;
@@ -127,31 +141,35 @@ fn urgent<S: StoreReader>(store: &S, since_ms: u64, within: &Vector) -> Result<R
         let Some(oldest) = keys.last() else { break };
         below = *oldest;
 
-        for key in keys.into_iter().filter(|key| within.covers(key.event())) {
-            // Read the message's current state. That gives one entry, or none if it has expired.
-            let message = entry_at(store, key)?.and_then(|entry| entry.identity());
-            for entry in entries_of(store, message)? {
-                // A deleted message is read as an update.
-                if entry.event.is_update() {
-                    continue;
-                }
-
-                if entry.event.is_alert() {
-                    // One alert beyond the limit is kept, to tell whether any were left out.
-                    if alerts.len() <= URGENT_MAX && entry.event.details().open_alert().is_some() {
-                        alerts.push(entry);
-                    }
-                } else if messages.len() < URGENT_MAX {
-                    messages.push(entry);
-                }
+        for key in keys {
+            if messages.len() < URGENT_MAX && within.covers(key.event()) {
+                messages.extend(current_message(store, key, |event| !event.is_alert())?);
             }
         }
     }
 
-    let has_more = alerts.len() > URGENT_MAX;
-    messages.extend(alerts.into_iter().take(URGENT_MAX));
     messages.sort_by_key(Line::key);
+    let has_more = messages.len() == URGENT_MAX;
     Ok(Rows::Page(messages, has_more))
+}
+
+/// Answers [`Query::Alerts`].
+fn alerts<S: StoreReader>(
+    store: &S,
+    before: Key,
+    since_ms: u64,
+    limit: usize,
+    within: &Vector,
+) -> Result<Rows, S::Error> {
+    let mut keys = store.keys_before(timeline::urgent(), before, limit)?;
+    keys.retain(|key| key.hlc.ms() >= since_ms);
+    let next = keys.last().copied().filter(|_| keys.len() == limit);
+
+    let mut alerts = Vec::new();
+    for key in keys.into_iter().filter(|key| within.covers(key.event())) {
+        alerts.extend(current_message(store, key, Event::is_alert)?);
+    }
+    Ok(Rows::Alerts(alerts, next))
 }
 
 /// Reads a page of one of `room`'s timelines: up to `limit` messages before the key `before`, in

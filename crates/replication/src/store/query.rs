@@ -100,12 +100,22 @@ pub enum Query {
     Voters(Identity),
     /// A page of the audit log.
     Audit(Box<AuditQuery>),
-    /// The newest urgent messages and open alerts of all conversations, in their current state. An
-    /// alert is open while it fires and nobody has acknowledged it. The result is a [`Rows::Page`],
-    /// whose boolean says whether open alerts were left out.
+    /// The newest urgent messages of all conversations, in their current state. Alerts are not
+    /// among them. The result is a [`Rows::Page`].
     Urgent {
         /// Only messages from this Unix millisecond on.
         since_ms: u64,
+        /// The events that may be returned.
+        within: Arc<Vector>,
+    },
+    /// A page of the alerts that paging webhooks have posted in any room, in their current state.
+    Alerts {
+        /// Only messages before this key.
+        before: Key,
+        /// Only messages from this Unix millisecond on.
+        since_ms: u64,
+        /// The maximum number of messages to scan. Urgent messages count too.
+        limit: usize,
         /// The events that may be returned.
         within: Arc<Vector>,
     },
@@ -166,6 +176,9 @@ pub enum Rows {
     /// The result of [`Query::Waiting`]: the entries in key order, and the rooms whose entries did
     /// not all fit into `bytes_max`. Each such room comes with the oldest key that was left out.
     Waiting(Vec<Line>, Vec<(RoomId, Key)>),
+    /// The result of [`Query::Alerts`]: the alerts, newest first, and the next page's `before` if
+    /// there may be one. A page without alerts need not be the last.
+    Alerts(Vec<Line>, Option<Key>),
     /// The result of [`Query::Message`].
     Message(Option<Line>),
     /// The progress after a [`Query::Count`].

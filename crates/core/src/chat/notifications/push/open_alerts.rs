@@ -3,9 +3,20 @@
 //! edits it to say that the problem is resolved. It is *open* while it is firing and nobody has
 //! acknowledged it.
 //!
-//! The state of an alert is always read from the disk, one read at a time. A *full read* fetches
-//! all open alerts, for example at the start. After that, only the alerts that a batch of events
-//! has posted or annotated are read.
+//! The state of an alert is always read from the disk. A *full read* fetches all recent alerts, for
+//! example at the start. After that, only the alerts that a batch of events has posted or annotated
+//! are read.
+//!
+//! In a storm, some open alerts are *left out*: only the index has them. Their webhook goes on
+//! paging for its oldest and its newest alerts, and the others are read again as those end.
+//!
+//! - `fair_map.rs`: how webhooks divide the space
+//! - `index.rs`: a small record of each recent alert, in any state
+//! - `reads.rs`: which messages are read next
+
+mod fair_map;
+mod index;
+mod reads;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,23 +25,22 @@ use crate::bugs::bug;
 use crate::chat::registers::{self, PAGED_GROUP};
 use crate::chat::sessions::request::disk_reads::PendingReads;
 use crate::chat::state::ReplicatedState;
-use crate::io::Output;
 use crate::node::Node;
-use crate::store::{Batch, Committed, Query, Rows, is_retained};
-use crate::types::alert::{AlertContent, PAGES_FOR_MS};
+use crate::store::{Batch, Committed, Rows, is_retained};
+use crate::types::alert::AlertContent;
 use crate::types::event::{Change, Identity};
-use crate::types::id::{AccountId, Mid, ReadToken, RoomId};
+use crate::types::id::{AccountId, ReadToken, RoomId};
 use crate::types::time::{Key, Now, Time};
 use crate::wire::session::Line;
 
-/// The most open alerts in memory. Further ones are read when half of these have ended.
+use fair_map::{FairMap, Rank, Ranked, Tier, Webhook, webhook_of};
+use index::{Index, Record, has_lapsed, tier_of};
+use reads::{Found, Purpose, READ_MAX, Reads, Reason};
+
+/// The most open alerts that are in memory with their text.
 const OPEN_MAX: usize = 4096;
-/// The most changed messages in one read.
-const READ_MAX: usize = 1024;
-/// The most changed messages that wait to be read. With more, a full read replaces their reads.
-const CHANGED_MAX: usize = 4 * OPEN_MAX;
-/// The delay before a failed read is repeated, or the alerts that were left out are read.
-const REREAD_DELAY: Duration = Duration::from_secs(5);
+/// The least time between two full reads for open alerts that even the index had no space for.
+const RELOAD_INTERVAL: Duration = Duration::from_secs(5);
 
 /// An open alert: its message, and the report that is decoded from that message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -45,6 +55,13 @@ impl OpenAlert {
     }
 }
 
+impl Ranked for OpenAlert {
+    fn rank(&self) -> Rank {
+        let tier = tier_of(self.content.report.fingerprint, Tier::Open);
+        Rank { tier, fired_ms: self.content.fired_ms, posted: self.key().hlc }
+    }
+}
+
 /// A paging webhook, with the room in which it posts and the name of the user group that it pages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Source<'a> {
@@ -53,72 +70,67 @@ pub(crate) struct Source<'a> {
     pub(crate) group: &'a str,
 }
 
-/// A disk read in progress.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Reading {
-    token: ReadToken,
-    /// The changed messages that are being read, or `None` for a full read.
-    messages: Option<Vec<Identity>>,
-}
-
 /// The open alerts of all rooms, and the disk reads that keep them current.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct OpenAlerts {
-    open: BTreeMap<Identity, OpenAlert>,
-    /// The messages that were posted or annotated, and have yet to be read.
-    changed: BTreeSet<Identity>,
-    reading: Option<Reading>,
-    /// When the next read starts, or `None` if none is planned.
-    read_at: Option<Time>,
-    /// Whether a full read has filled `open`. If not, the next read is a full one.
-    is_loaded: bool,
-    /// Whether an account has been erased since the last full read began. That erases its
-    /// acknowledgements, which may reopen alerts, so another full read is needed.
-    is_outdated: bool,
-    /// Whether some open alerts were left out, because there were too many.
-    is_truncated: bool,
+    open: FairMap<OpenAlert, OPEN_MAX>,
+    index: Index,
+    reads: Reads,
+    /// Whether the first full read has been planned.
+    has_begun: bool,
+    /// The webhooks that may have open alerts which are left out.
+    left_out: BTreeSet<Webhook>,
+    /// The webhooks for the next [`Self::take_overflowed`].
+    overflowed: BTreeSet<Webhook>,
+    /// The alerts of `open` that the next [`Self::take_overtaken`] must check.
+    maybe_overtaken: BTreeSet<Identity>,
+    /// The earliest time for a full read that looks for the open alerts which the index lacks.
+    reload_from: Time,
 }
 
 impl OpenAlerts {
     /// When [`Self::start_read`] next has something to do.
     pub(super) fn next_deadline(&self) -> Option<Time> {
-        self.read_at.filter(|_| self.reading.is_none())
+        self.reads.next_deadline()
     }
 
+    /// Whether there is nothing to page for, and nothing for [`Self::expire`] to reload.
     pub(super) fn is_empty(&self) -> bool {
-        self.open.is_empty()
+        self.open.is_empty() && self.index.incomplete().next().is_none()
     }
 
     /// Whether this module started the disk read with this token.
     pub(crate) fn expects(&self, token: ReadToken) -> bool {
-        self.reading.as_ref().is_some_and(|reading| reading.token == token)
+        self.reads.expects(token)
     }
 
-    /// Whether a full read is planned or in progress, so that some open alerts may be missing.
-    pub(crate) const fn is_loading(&self) -> bool {
-        !self.is_loaded && (self.read_at.is_some() || self.reading.is_some())
+    /// Whether any open alert may be missing or outdated until a full read gets to it. That is so
+    /// after the start, and after more messages have changed than could wait to be read.
+    pub(crate) fn is_loading(&self) -> bool {
+        self.reads.unfinished() == Some(Purpose::Load)
     }
 
-    /// The open alerts of one room.
+    /// Whether every open alert of a room is either in the index or among the unread messages.
+    pub(crate) fn knows_all_in(&self, room: RoomId) -> bool {
+        self.reads.unfinished().is_none()
+            && self.index.incomplete().all(|(other_room, _)| other_room != room)
+    }
+
+    /// The open alerts of one room, except those that are left out.
     pub(crate) fn in_room(&self, room: RoomId) -> impl Iterator<Item = (Identity, &OpenAlert)> {
-        // Identities sort by room first, so this is the lowest one that the room can have.
-        let first = Identity { room, account: AccountId::new(0), mid: Mid::new(0) };
-        let later = self.open.range(first..).map(|(message, alert)| (*message, alert));
-        later.take_while(move |(message, _)| message.room == room)
+        self.open.in_room(room)
     }
 
-    /// The changed messages of a room that have not been read from the disk yet, so that
-    /// [`Self::in_room`] may be wrong about them. A request that changes alerts must read them
-    /// itself.
+    /// The changed messages of a room that have not been read from the disk yet, so that what is in
+    /// memory may be wrong about them. A request that changes alerts must read them itself.
     pub(crate) fn unread_in_room(&self, room: RoomId) -> impl Iterator<Item = Identity> {
-        let being_read = self.reading.iter().flat_map(|reading| &reading.messages).flatten();
-        self.changed.iter().chain(being_read).copied().filter(move |message| message.room == room)
+        self.reads.unread_in_room(room)
     }
 
-    /// All open alerts, grouped by the webhook that posted them.
+    /// The open alerts that are not left out, grouped by the webhook that posted them.
     pub(crate) fn by_webhook(&self) -> BTreeMap<Source<'_>, Vec<&OpenAlert>> {
         let mut by_source: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for (message, alert) in &self.open {
+        for (message, alert) in self.open.iter() {
             let group = &alert.content.group;
             let source = Source { room: message.room, webhook: message.account, group };
             by_source.entry(source).or_default().push(alert);
@@ -126,18 +138,81 @@ impl OpenAlerts {
         by_source
     }
 
-    /// Closes an acknowledged alert at once, without waiting for a disk read to confirm it.
-    pub(crate) fn on_acknowledged(&mut self, message: Identity) {
-        self.open.remove(&message);
+    /// The number of a webhook's open alerts, including those that are left out.
+    pub(crate) fn count(&self, room: RoomId, webhook: AccountId) -> usize {
+        self.index.open_of((room, webhook)).count()
     }
 
-    /// Plans a full read if one is needed, once the cluster has a webhook that pages a group.
+    /// For each webhook of a room, its oldest `limit` open alerts up to the key `upto`. This
+    /// includes those that are left out, but not the unread ones.
+    pub(crate) fn oldest_in_room(
+        &self,
+        room: RoomId,
+        upto: Key,
+        limit: usize,
+    ) -> impl Iterator<Item = Vec<Identity>> {
+        let webhooks = self.index.webhooks().filter(move |(other_room, _)| *other_room == room);
+        webhooks.map(move |webhook| {
+            let open = self.index.open_of(webhook).filter(|(_, record)| record.key <= upto);
+            let messages = open.map(|(message, _)| message);
+            messages.filter(|message| !self.reads.is_unread(*message)).take(limit).collect()
+        })
+    }
+
+    /// The indexed messages of one alert, in any state. Of the resolved ones, only the newest few
+    /// are indexed.
+    pub(crate) fn find(
+        &self,
+        webhook: AccountId,
+        fingerprint: u64,
+    ) -> impl Iterator<Item = Identity> {
+        self.index.find(webhook, fingerprint)
+    }
+
+    /// The webhooks that have had an open alert left out since the last call.
+    pub(crate) fn take_overflowed(&mut self) -> Vec<(RoomId, AccountId)> {
+        std::mem::take(&mut self.overflowed).into_iter().collect()
+    }
+
+    /// The open alerts that another message has resolved, each with the time of that resolution.
+    /// This happens if the firing and the resolution reach different sides of a partition. Each
+    /// alert is returned once. `skew_ms` is how far the clocks of two servers may differ.
+    pub(crate) fn take_overtaken(&mut self, skew_ms: u64) -> Vec<(OpenAlert, u64)> {
+        if self.is_loading() {
+            return Vec::new();
+        }
+
+        // An unread message doesn't count. It causes another check when it has been read.
+        let mut overtaken = Vec::new();
+        for message in std::mem::take(&mut self.maybe_overtaken) {
+            let Some(alert) = self.open.get(message) else { continue };
+            let Some(started_ms) = alert.content.report.started_ms else { continue };
+            let resolution = self.index.take_resolution(message, started_ms, skew_ms, |other| {
+                !self.reads.is_unread(other)
+            });
+            overtaken.extend(resolution.map(|resolved_ms| (alert.clone(), resolved_ms)));
+        }
+        overtaken
+    }
+
+    /// Closes an acknowledged alert at once, without waiting for a disk read to confirm it.
+    pub(crate) fn on_acknowledged(&mut self, message: Identity) {
+        self.close(message);
+        self.index.silence(message);
+    }
+
+    fn close(&mut self, message: Identity) {
+        self.open.remove(message);
+        self.maybe_overtaken.remove(&message);
+    }
+
+    /// Plans the first full read, once the cluster has a webhook that pages a group.
     pub(super) fn plan_load(&mut self, state: &ReplicatedState, now: Time) {
-        let needs_full_read = !self.is_loaded && self.reading.is_none();
-        if needs_full_read && state.features(PAGED_GROUP, RoomId::cluster()).next().is_some() {
-            self.read_at.get_or_insert(now);
-            // This stays `false`. The seeded bug skips the full read.
-            self.is_loaded = bug!(AlertForgotten);
+        if !self.has_begun && state.features(PAGED_GROUP, RoomId::cluster()).next().is_some() {
+            self.has_begun = true;
+            if !bug!(AlertForgotten) {
+                self.reads.plan_full_read(now, Purpose::Load);
+            }
         }
     }
 
@@ -154,123 +229,128 @@ impl OpenAlerts {
         // A new alert is recognised by its own content, because it can arrive before the register
         // that says that its webhook pages a group.
         let events = batch.entries.iter().map(|entry| &entry.event);
-        let posted = events.filter(|event| event.actor.is_webhook() && event.is_alert());
-        let posted = posted.filter_map(|event| event.identity());
-
-        let annotated = committed.annotated.keys().copied().filter(|message| {
-            self.open.contains_key(message)
-                || (message.account.is_webhook()
-                    && state.has(registers::paged_group(message.account)))
-        });
-        let changed: Vec<_> = posted.chain(annotated).collect();
-        if !changed.is_empty() {
-            self.changed.extend(changed);
-            self.read_at.get_or_insert(now);
+        for message in events.filter(|event| event.is_alert()).filter_map(|event| event.identity())
+        {
+            self.reads.plan_message(now, message, Reason::Changed);
         }
 
+        for (&message, annotations) in &committed.annotated {
+            let may_be_alert = message.account.is_webhook()
+                && (state.has(registers::paged_group(message.account))
+                    || self.index.contains(message)
+                    || self.reads.is_unread(message));
+            if may_be_alert {
+                let reason = if annotations.is_deleted { Reason::Deleted } else { Reason::Changed };
+                self.reads.plan_message(now, message, reason);
+            }
+        }
+
+        // Erasing an account erases its acknowledgements, which may reopen any alert.
         let is_erasure = |change: Change| change.feature == registers::ERASED_ACCOUNT;
-        let has_begun_reading = self.is_loaded || self.reading.is_some();
-        if has_begun_reading
+        if self.has_begun
             && batch.entries.iter().any(|entry| entry.event.change().is_some_and(is_erasure))
         {
-            self.is_outdated = true;
-            self.read_at.get_or_insert(now);
-        }
-
-        if self.changed.len() > CHANGED_MAX {
-            self.changed.clear();
-            self.is_loaded = false;
+            self.reads.plan_full_read(now, Purpose::Reload);
         }
     }
 
     /// Starts the next disk read, if it is due.
     pub(super) fn start_read(&mut self, reads: &mut PendingReads, node: &mut Node, now: Now) {
-        if self.next_deadline().is_none_or(|at| at > now.time) {
-            return;
-        }
-
-        if self.is_outdated {
-            self.is_outdated = false;
-            self.is_loaded = false;
-        }
-
-        let token = reads.next_token();
-        let messages: Option<Vec<Identity>> = if self.is_loaded {
-            Some(std::iter::from_fn(|| self.changed.pop_first()).take(READ_MAX).collect())
-        } else {
-            None
-        };
-
-        let query = match &messages {
-            Some(messages) => Query::Lines(messages.clone()),
-            // An alert can fire again up to a day after it was posted, and then pages for another
-            // day. So the read goes back two days.
-            None => Query::Urgent {
-                since_ms: node.clock.client_time_ms(now).saturating_sub(2 * PAGES_FOR_MS),
-                within: node.broadcast.durable().clone(),
-            },
-        };
-
-        // If changed messages remain, another read follows this one.
-        if self.changed.is_empty() {
-            self.read_at = None;
-        }
-        self.reading = Some(Reading { token, messages });
-        node.emit(Output::Read(token, query));
+        self.reads.start(reads, node, now);
     }
 
     /// Handles the result of the disk read in progress.
     pub(super) fn on_read(&mut self, now: Time, rows: Rows) {
-        let Some(Reading { messages, .. }) = self.reading.take() else { return };
-        let Rows::Page(lines, has_more) = rows else {
-            // The read has failed. A full read makes up for it.
-            self.is_loaded = false;
-            self.read_at = Some(now + REREAD_DELAY);
-            return;
-        };
+        let found = self.reads.finish(now, rows, self.index.is_full());
+        let Some(Found { lines, missing, now_ms }) = found else { return };
 
-        // Forget the alerts that were read. Those that are still open are added again below.
-        match messages {
-            Some(messages) => {
-                for message in &messages {
-                    self.open.remove(message);
-                }
-            }
-            None => {
-                self.open.clear();
-                self.is_loaded = true;
-                self.is_truncated = has_more;
-            }
+        for message in missing {
+            self.close(message);
+            self.index.remove(message);
+        }
+        for line in lines {
+            self.insert(line, now_ms);
         }
 
-        for line in lines {
-            let Some(message) = line.identity() else { continue };
-            let Some(content) = line.event.details().open_alert() else { continue };
-            if self.open.len() < OPEN_MAX {
-                self.open.insert(message, OpenAlert { line, content });
-            } else {
-                self.is_truncated = true;
+        // Without free space, what is read might be left out again, and so be read without end.
+        // That case waits for the next `expire`.
+        if !self.open.is_full() {
+            self.refill(now);
+        }
+    }
+
+    /// Records the current state of a message.
+    fn insert(&mut self, line: Line, now_ms: u64) {
+        let Some(message) = line.identity() else { return };
+        let Some((record, content)) = Record::decode(&line, now_ms) else { return };
+        self.index.insert(message, record);
+
+        if !record.is_open() {
+            self.close(message);
+        } else if let Some((evicted, _)) = self.open.insert(message, OpenAlert { line, content }) {
+            self.maybe_overtaken.remove(&evicted);
+            self.left_out.insert(webhook_of(evicted));
+            self.overflowed.insert(webhook_of(evicted));
+        }
+
+        let candidates = self.index.maybe_overtaken(message).into_iter();
+        self.maybe_overtaken.extend(candidates.filter(|other| self.open.contains(*other)));
+    }
+
+    /// Plans to read the left-out alerts that their webhooks need again.
+    fn refill(&mut self, now: Time) {
+        for webhook in std::mem::take(&mut self.left_out) {
+            let open = || self.index.open_of(webhook).map(|(message, _)| message);
+            let is_left_out = |message: &Identity| !self.open.contains(*message);
+
+            // When the oldest alert ends, the next one must take over the timing of the fallback.
+            let mut wanted: Vec<_> = open().take(1).filter(is_left_out).collect();
+
+            let held = self.open.held_by(webhook);
+            let share = self.open.share_of(webhook);
+            let has_space = held < share.div_ceil(2);
+            if has_space {
+                wanted.extend(open().rev().filter(is_left_out).take(READ_MAX.min(share - held)));
+            }
+
+            let is_complete = has_space && wanted.is_empty();
+            if !is_complete {
+                self.left_out.insert(webhook);
+            }
+            for message in wanted {
+                self.reads.plan_message(now, message, Reason::Changed);
             }
         }
     }
 
-    /// Drops the alerts that have paged for a day, or whose messages are gone.
+    /// Drops the alerts that have paged for a day, or whose messages are gone. Then it plans to
+    /// read those that there is space for again.
     pub(super) fn expire(&mut self, state: &ReplicatedState, now: Time, now_ms: u64) {
-        self.open.retain(|message, alert| {
-            now_ms.saturating_sub(alert.content.fired_ms) < PAGES_FOR_MS
-                && is_retained(&alert.line.event, state.cutoff_ms(message.room))
-                && !state.is_account_erased(message.account)
+        let ended = self.open.iter().filter(|(message, alert)| {
+            has_lapsed(alert.content.fired_ms, now_ms)
+                || !is_retained(&alert.line.event, state.cutoff_ms(message.room))
+                || state.is_account_erased(message.account)
         });
+        let ended: Vec<_> = ended.map(|(message, _)| message).collect();
+        for message in ended {
+            self.close(message);
+        }
+        self.index.expire(state, now_ms);
 
-        // There is space again for the alerts that were left out, so plan a full read.
-        if self.is_truncated && self.open.len() < OPEN_MAX / 2 {
-            self.is_truncated = false;
-            self.is_loaded = false;
-            self.read_at.get_or_insert(now + REREAD_DELAY);
+        self.refill(now);
+
+        let can_reload = now >= self.reload_from && self.reads.unfinished().is_none();
+        if can_reload && self.index.can_take_more() {
+            self.index.forget_incomplete();
+            self.reads.plan_full_read(now, Purpose::Reload);
+            self.reload_from = now + RELOAD_INTERVAL;
         }
     }
 
     pub(super) fn assert_invariants(&self) {
-        assert!(self.open.len() <= OPEN_MAX, "open alerts exceed their limit");
+        self.open.assert_invariants();
+        self.index.assert_invariants();
+        self.reads.assert_invariants();
+        assert!(self.maybe_overtaken.len() <= OPEN_MAX, "only open alerts can be overtaken");
     }
 }

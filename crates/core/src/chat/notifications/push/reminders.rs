@@ -214,8 +214,7 @@ impl Pushes {
             return Vec::new();
         };
 
-        // The result also has the alerts of paging webhooks, which `pages.rs` repeats.
-        for mut line in lines.into_iter().filter(|line| !line.event.is_alert()) {
+        for mut line in lines {
             line.refresh(|message| changes.get(message));
             // A deleted message no longer has an identity.
             let Some(message) = line.identity() else { continue };

@@ -149,6 +149,7 @@ impl Chat {
             | Rows::Message(_)
             | Rows::Counted(_)
             | Rows::Expiring(_)
+            | Rows::Alerts(..)
             | Rows::Audit(_)
             | Rows::Plans(_)
             | Rows::Searched(_)

@@ -119,8 +119,7 @@ fn describe(
 ) -> Option<PagingWebhook> {
     let state = context.state();
     let user = context.account();
-    let open_in_room = context.pushes().open_alerts.in_room(webhook.room);
-    let open_count = open_in_room.filter(|(message, _)| message.account == webhook.account).count();
+    let open_count = context.pushes().open_alerts.count(webhook.room, webhook.account);
     if open_count == 0 && webhook.was_revoked(state) {
         return None;
     }
