@@ -69,10 +69,20 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn acknowledge_alerts(&self, room: &str) -> Result<(), Failure> {
+        self.acknowledge_and_count_alerts(room).await.map(drop)
+    }
+
+    /// Like [`Self::acknowledge_alerts`], but returns how many alerts it has acknowledged. That is
+    /// `None` if the server is too old to say.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn acknowledge_and_count_alerts(&self, room: &str) -> Result<Option<u64>, Failure> {
         let room = self.room_id(room).await?;
         // The request covers the alerts up to a position in the timeline. `Key::MAX` covers all.
-        let request = AcknowledgeAlerts::new(room, Key::MAX);
-        self.request_feature(request).await.map(drop)
+        let batches = self.query_all(AcknowledgeAlerts::new(room, Key::MAX)).await?;
+        let count: u64 = batches.iter().map(|batch| u64::from(batch.count)).sum();
+        Ok((!batches.is_empty()).then_some(count))
     }
 
     /// Sets the user's ntfy subscription, or removes it if `ntfy` is `None`. The subscription ends

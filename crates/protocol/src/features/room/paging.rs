@@ -115,9 +115,15 @@ pub enum LossCause {
 
 /// Acknowledges all open alerts of a room.
 ///
-/// - Response: `Done`.
+/// - Response: one or more `AlertsAcknowledged` (172), then `Done`. A server of 0.5.0 sends only
+///   `Done`.
 // It is declared as `Reads` although it writes, because repeating it changes nothing.
-#[request(239, Reads)]
+#[request(
+    239,
+    Reads,
+    response = AlertsAcknowledged,
+    matches = |request, acknowledged| request.room == acknowledged.room
+)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct AcknowledgeAlerts {
@@ -125,6 +131,17 @@ pub struct AcknowledgeAlerts {
     pub room: RoomId,
     /// The position of the newest message that the user has seen. Later alerts stay open.
     pub upto: Key,
+}
+
+/// Says how many more alerts an [`AcknowledgeAlerts`] has acknowledged. The counts add up.
+#[update(172)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct AlertsAcknowledged {
+    /// The room.
+    pub room: RoomId,
+    /// The number of alerts since the previous update.
+    pub count: u32,
 }
 
 /// Sets or removes a user group's fallback.

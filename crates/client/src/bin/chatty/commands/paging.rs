@@ -69,12 +69,8 @@ pub async fn run(context: &CommandContext, command: &PagingCommand) -> Result<()
         PagingCommand::Acknowledge { room } => {
             let chat = context.connect(Answers::Anywhere).await?;
             let room = require_room(chat, room).await?;
-            // Fetch the webhooks first, while they still count the alerts as open.
-            let webhooks_before = webhooks_in(chat, Some(&room)).await;
-            chat.acknowledge_alerts(&room).await?;
-
-            let text = describe_acknowledged(&webhooks_before);
-            print_done("acknowledged", &text)
+            let count = chat.acknowledge_and_count_alerts(&room).await?;
+            print_done("acknowledged", &describe_acknowledged(count))
         }
         // Clap allows a missing URL only with `--off`.
         PagingCommand::Ntfy { url: None, .. } => {
@@ -106,19 +102,12 @@ pub async fn run(context: &CommandContext, command: &PagingCommand) -> Result<()
     }
 }
 
-/// Returns a sentence about how many alerts were acknowledged. `webhooks` are the room's webhooks
-/// as they were before the acknowledgement.
-fn describe_acknowledged(webhooks: &[PagingWebhook]) -> String {
-    if webhooks.is_empty() {
-        return "No paging webhook of that room concerns you. Any open alerts there are now \
-                acknowledged."
-            .into();
-    }
-
-    let open_alerts: u64 = webhooks.iter().map(|webhook| u64::from(webhook.open_alerts)).sum();
-    match open_alerts {
-        0 => "That room had no open alerts.".into(),
-        _ => format!("Acknowledged {}.", printer::count(open_alerts, "alert", "alerts")),
+/// Returns a sentence about how many alerts were acknowledged. An older server gives no `count`.
+fn describe_acknowledged(count: Option<u64>) -> String {
+    match count {
+        None => "Any open alerts of that room are now acknowledged.".into(),
+        Some(0) => "That room had no open alerts.".into(),
+        Some(count) => format!("Acknowledged {}.", printer::count(count, "alert", "alerts")),
     }
 }
 

@@ -7,10 +7,12 @@
 //! *acknowledges* it with a ✅ reaction. A group can have a *fallback*: another group that is paged
 //! after a delay.
 //!
+//! - `acknowledge.rs` acknowledges all alerts of a room.
 //! - `group_names.rs` keeps a new user group from taking over the pages of a removed one.
 //! - `post.rs` turns the monitoring system's reports into messages and edits.
 //! - `status.rs` says who would be paged, and what is broken.
 
+mod acknowledge;
 pub(crate) mod group_names;
 mod post;
 pub(crate) mod status;
@@ -18,32 +20,23 @@ pub(crate) mod status;
 pub use chatty_protocol::features::room::paging::*;
 pub use status::PagingHealth;
 
-use std::collections::BTreeMap;
-
 use super::webhooks::{StoredWebhook, pay_scan};
 use crate::chat::access::Permission;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
-use crate::chat::message_lookup::MessageLookup;
 use crate::chat::registers;
 use crate::chat::sessions::messages::format::require_format_7;
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::rules::is_archived;
 use crate::text;
-use crate::types::annotation::AnnotationKind;
-use crate::types::attention::ACKNOWLEDGEMENT;
-use crate::types::event::Identity;
-use crate::types::id::{Mid, RoomId};
+use crate::types::id::RoomId;
 use crate::types::strings::name::fold;
-use crate::wire::session::{ErrorReason, Line};
+use crate::wire::session::ErrorReason;
 
 /// The maximum number of paging webhooks, not counting revoked ones. It is limited because every
 /// server keeps checking each of them.
 const WEBHOOKS_MAX: usize = 200;
-/// The maximum number of alerts in one batch of acknowledgements. The next batch waits until this
-/// one is written.
-const ACKNOWLEDGED_PER_BATCH: usize = 128;
 
 /// Looks up a user group, and returns its name in the stored spelling.
 fn group_named(state: &ReplicatedState, name: &str) -> Result<String, Refusal> {
@@ -266,111 +259,3 @@ impl FeatureHandler for SetFallback {
     }
 }
 
-/// Returns the current timeline entry of each alert in a room that may be open.
-///
-/// The open alerts are in memory, but those that have just changed must be read from the disk. If
-/// there are any, this starts the read and returns `None`. The request then runs again, with the
-/// result in `context.lookup`.
-fn load_alerts(context: &mut RequestContext<'_>, room: RoomId) -> Option<BTreeMap<Identity, Line>> {
-    let open_alerts = &context.pushes().open_alerts;
-    let to_read: Vec<_> = open_alerts.unread_in_room(room).collect();
-    let from_disk = match &context.lookup {
-        MessageLookup::Several(lines) => lines.as_slice(),
-        _ if to_read.is_empty() => &[],
-        _ => {
-            context.look_up_all(to_read);
-            return None;
-        }
-    };
-
-    let in_memory = open_alerts.in_room(room).map(|(message, alert)| (message, alert.line.clone()));
-    let mut alerts: BTreeMap<_, _> = in_memory.collect();
-    // An entry from the disk replaces the one from memory.
-    for line in from_disk {
-        if let Some(message) = line.event.subject() {
-            alerts.insert(message, line.clone());
-        }
-    }
-    Some(alerts)
-}
-
-/// Selects the next batch of `alerts` to acknowledge. An empty batch means that none are left.
-///
-/// Alerts that the requester is not allowed to acknowledge are skipped. If only such alerts are
-/// left, this returns the refusal for the last of them.
-fn next_batch(
-    request: &AcknowledgeAlerts,
-    context: &RequestContext<'_>,
-    alerts: BTreeMap<Identity, Line>,
-) -> Result<Vec<Identity>, Refusal> {
-    let mut batch = Vec::new();
-    let mut last_refusal = None;
-    for (message, line) in alerts {
-        // `upto` is the newest message that the user has seen. Later alerts stay open.
-        if line.key() > request.upto {
-            continue;
-        }
-        let details = line.event.details();
-        if details.is_acknowledged_by(context.account()) {
-            continue;
-        }
-        let Some(alert) = details.open_alert() else { continue };
-
-        match authorize_acknowledgement(context, request.room, &alert.group) {
-            Ok(()) => batch.push(message),
-            Err(refusal) => last_refusal = Some(refusal),
-        }
-        if batch.len() == ACKNOWLEDGED_PER_BATCH {
-            break;
-        }
-    }
-
-    match last_refusal {
-        Some(refusal) if batch.is_empty() => Err(refusal),
-        _ => Ok(batch),
-    }
-}
-
-/// Refuses the request while this server may lack alerts that the requester has seen.
-fn require_all_alerts_known(context: &RequestContext<'_>) -> Result<(), Refusal> {
-    // After a restore from a backup, this server may never catch up with what the requester saw
-    // earlier. So having every replicated event is also enough.
-    let may_lack_some = !context.is_caught_up() && !context.has_all_replicated();
-    if context.pushes().open_alerts.is_loading() || may_lack_some {
-        let reason =
-            text!("syncing-messages", "this server is still syncing recent messages; try again");
-        return Err((ErrorReason::Busy, reason));
-    }
-    Ok(())
-}
-
-impl FeatureHandler for AcknowledgeAlerts {
-    const ACCESS: Access<Self> = Access::new(
-        Scopes::API,
-        Needs::InRoom(Permission::Read, |request| request.room),
-        Audit::None,
-    );
-    const COST: u64 = cost::WRITE;
-
-    /// Acknowledges one batch of alerts, and runs again until none are left.
-    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let Some(alerts) = load_alerts(context, self.room) else { return Ok(()) };
-
-        let batch = next_batch(self, context, alerts)?;
-        if batch.is_empty() {
-            require_all_alerts_known(context)?;
-            context.done();
-            return Ok(());
-        }
-
-        context.require_writable_server()?;
-        for message in batch {
-            let mid = Mid::at(context.clock_ms(), context.random_bits());
-            let reaction = AnnotationKind::Reaction { emoji: ACKNOWLEDGEMENT.into(), added: true };
-            context.annotate_as(context.account(), mid, message, reaction)?;
-            context.pushes_mut().open_alerts.on_acknowledged(message);
-        }
-        context.rerun_when_settled();
-        Ok(())
-    }
-}

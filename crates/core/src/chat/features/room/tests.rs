@@ -1,6 +1,7 @@
 //! Tests of creating, naming and organising rooms.
 
 mod acknowledgements;
+mod alert_storms;
 mod basics;
 mod created_twice;
 mod creation;
