@@ -444,12 +444,10 @@ impl Chat {
         self.withheld.assert_invariants();
         self.restrictions.assert_invariants();
 
-        // Presence must match the sessions. A session that watches Activity has an extra entry for
+        // Presence must match the sessions. A session that is sent pages has an extra entry for
         // the pseudo-room `NOTIFIED`, unless it belongs to the HTTP API.
-        let watchers = self
-            .activity
-            .watching_sessions()
-            .filter(|(_, session)| !self.sessions.is_api(*session));
+        let watchers =
+            self.activity.paged_sessions().filter(|(_, session)| !self.sessions.is_api(*session));
         let extra_entries = watchers.map(|(account, _)| (account, presence::NOTIFIED));
         self.presence.assert_invariants(self.sessions.presence_entries().chain(extra_entries));
 

@@ -432,6 +432,7 @@ generators! { d;
         Self::new(USER_GROUP.into(), None)
     };
     Api Nothing GetPaging => Self::default();
+    Chat Nothing WatchPages => Self::default();
     Stored Nothing SetNtfy => {
         let url = format!("https://{PUSH_SERVICE}/{}", d.number());
         d.intent.endpoint = Some(url.clone());

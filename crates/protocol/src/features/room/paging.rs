@@ -23,6 +23,9 @@ use crate::types::time::Key;
 /// The maximum number of alerts in one [`PostAlerts`].
 pub const ALERTS_PER_REQUEST_MAX: usize = 64;
 
+/// The first minor version of the protocol that has [`WatchPages`].
+pub const WATCH_PAGES_SINCE: u16 = 8;
+
 /// Creates a webhook that pages a user group. Every server must have data format 7.
 ///
 /// - Response: `CreatedWebhook` (41), then `Done`. A retry returns the same URLs.
@@ -164,6 +167,15 @@ pub struct SetFallback {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct GetPaging {}
+
+/// Subscribes to the user's pages for the rest of the session, which then counts as a way to reach
+/// them. It is for a client without Activity, because `WatchActivity` includes the pages.
+///
+/// - Response: `Done`. Then an `Alert` (74) follows for each page.
+#[request(254, Reads)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct WatchPages {}
 
 /// Revokes a paging webhook of any room. It also works if the room is gone, or if the cluster's
 /// keys were replaced after the webhook was created.

@@ -16,6 +16,7 @@ mod acknowledge;
 pub(crate) mod group_names;
 mod post;
 pub(crate) mod status;
+mod watch;
 
 pub use chatty_protocol::features::room::paging::*;
 pub use status::PagingHealth;

@@ -79,7 +79,8 @@ use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::modes::{GetRoomModes, RoomMode, SetRoomMode};
 use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::paging::{
-    AcknowledgeAlerts, CreatePagingWebhook, GetPaging, PostAlerts, RevokePagingWebhook, SetFallback,
+    AcknowledgeAlerts, CreatePagingWebhook, GetPaging, PostAlerts, RevokePagingWebhook,
+    SetFallback, WatchPages,
 };
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::room::section::SetSection;
@@ -443,6 +444,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &AcknowledgeAlerts::new(room, crate::types::time::Key::MAX)),
         numbered_request(n, &SetFallback::new("crew".into(), None)),
         numbered_request(n, &GetPaging::default()),
+        numbered_request(n, &WatchPages::default()),
         numbered_request(n, &RevokePagingWebhook::new(name())),
         numbered_request(
             n,

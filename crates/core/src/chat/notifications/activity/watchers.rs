@@ -49,6 +49,8 @@ const ROOMS_PER_UPDATE: usize = 16;
 pub(crate) struct Activity {
     /// The accounts that have at least one watching session.
     watchers: BTreeMap<AccountId, Watcher>,
+    /// The sessions that are sent their user's pages. They include all that watch Activity.
+    paged: BTreeSet<(AccountId, SessionId)>,
     /// The accounts whose Activity has changed since the last round of updates. Each has the
     /// conversation that changed, or `None` if all must be read again.
     stale: BTreeMap<AccountId, Option<RoomId>>,
@@ -99,11 +101,19 @@ impl Activity {
         watcher.sessions.iter().copied().collect()
     }
 
-    /// All watching sessions, each with its account.
-    pub(crate) fn watching_sessions(&self) -> impl Iterator<Item = (AccountId, SessionId)> + '_ {
-        self.watchers
-            .iter()
-            .flat_map(|(account, watcher)| watcher.sessions.iter().map(|id| (*account, *id)))
+    /// All sessions that are sent pages, each with its account.
+    pub(crate) fn paged_sessions(&self) -> impl Iterator<Item = (AccountId, SessionId)> + '_ {
+        self.paged.iter().copied()
+    }
+
+    /// The sessions of an account that are sent its pages.
+    pub(crate) fn paged_sessions_of(&self, account: AccountId) -> Vec<SessionId> {
+        let of_account = (account, SessionId(0))..=(account, SessionId(u64::MAX));
+        self.paged.range(of_account).map(|(_, id)| *id).collect()
+    }
+
+    pub(crate) fn is_paged(&self, account: AccountId, id: SessionId) -> bool {
+        self.paged.contains(&(account, id))
     }
 
     /// The accounts that have watching sessions.
@@ -128,6 +138,8 @@ impl Activity {
 
     /// Removes a session that has ended.
     pub(crate) fn forget(&mut self, account: AccountId, id: SessionId) {
+        self.paged.remove(&(account, id));
+
         let Some(watcher) = self.watchers.get_mut(&account) else { return };
         watcher.sessions.remove(&id);
         watcher.new_sessions.remove(&id);
@@ -204,6 +216,16 @@ impl Activity {
     }
 }
 
+/// Makes a session receive its user's pages.
+pub(crate) fn watch_pages(chat: &mut Chat, id: SessionId) {
+    let account = chat.sessions.account(id);
+    let is_new = chat.activity.paged.insert((account, id));
+    if is_new && !chat.sessions.is_api(id) {
+        // Presence records that the user has a session that gets notifications.
+        chat.presence.enter(account, NOTIFIED);
+    }
+}
+
 /// Makes a session watch its user's Activity, and starts the read for its first update.
 pub(crate) fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) {
     let account = chat.sessions.account(id);
@@ -211,12 +233,9 @@ pub(crate) fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) {
     // A failure is ignored: until the cluster uses Activity, read markers decide what is unread.
     _ = begin_using(chat, node, now);
 
+    watch_pages(chat, id);
     let watcher = chat.activity.watchers.entry(account).or_default();
-    let starts_watching = watcher.sessions.insert(id);
-    if starts_watching && !chat.sessions.is_api(id) {
-        // Presence records that the user has a session that gets notifications.
-        chat.presence.enter(account, NOTIFIED);
-    }
+    watcher.sessions.insert(id);
 
     // A front end waits for its first update before it opens a conversation, so this read goes
     // ahead of the current round.

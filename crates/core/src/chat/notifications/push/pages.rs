@@ -335,7 +335,7 @@ impl Check<'_> {
             }
         }
 
-        for session in self.context.activity.watchers_of(account) {
+        for session in self.context.activity.paged_sessions_of(account) {
             let target = target_for(SubscriptionId(session.0));
             if summary.is_owed(target, &self.pushes.pages.session_notices, self.now_ms)
                 && summary.can_show(self.context, self.node)

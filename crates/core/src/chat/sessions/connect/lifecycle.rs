@@ -132,10 +132,10 @@ impl Chat {
         self.calls.forget(id);
         self.sessions.subscriptions.people.forget(id);
 
-        // A session that watches its user's Activity is also present in the pseudo-room `NOTIFIED`,
+        // A session that is sent its user's pages is also present in the pseudo-room `NOTIFIED`,
         // which says that the user gets notifications.
         let account = self.sessions.account(id);
-        if self.activity.is_watching(account, id) && !self.sessions.is_api(id) {
+        if self.activity.is_paged(account, id) && !self.sessions.is_api(id) {
             self.presence.leave(account, NOTIFIED, present_until);
         }
         self.activity.forget(account, id);

@@ -62,6 +62,11 @@ impl RequestContext<'_> {
         activity::watchers::watch(self.chat, self.node, self.now, self.id);
     }
 
+    /// Sends the requester's session their pages from now on.
+    pub(crate) fn watch_pages(&mut self) {
+        activity::watchers::watch_pages(self.chat, self.id);
+    }
+
     /// Marks the requester's Activity as seen. `shown` lists rooms, each with the key up to which
     /// the requester has seen it.
     pub(crate) fn clear_activity_upto(&mut self, shown: &[(RoomId, Key)]) {
