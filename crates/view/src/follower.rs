@@ -22,7 +22,7 @@ use chatty_protocol::features::timeline::conversations::{
 use chatty_protocol::id::RoomId;
 use chatty_protocol::session::ErrorReason;
 use chatty_protocol::types::message_style::Manner;
-use chatty_protocol::types::summary;
+use chatty_protocol::types::{alert, summary};
 
 use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::conversations::topic::request_topic_event;
@@ -161,7 +161,15 @@ impl Follower {
                 && is_sender_wanted
                 && !preferences.notifications.is_quiet(session)
             {
-                reading.notify(conv, for_display(newest), outputs, conversations);
+                let is_alert =
+                    newest.account.is_webhook() && alert::heading(&newest.text).is_some();
+                let is_too_soon = is_alert
+                    && conversations
+                        .get_mut(&conv)
+                        .is_some_and(|room| !room.lets_alert_notify(session.now()));
+                if !is_too_soon {
+                    reading.notify(conv, for_display(newest), outputs, conversations);
+                }
             }
         }
 

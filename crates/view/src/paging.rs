@@ -8,51 +8,108 @@
 //! The settings are the webhooks, each group's *fallback* (another group, which is paged after a
 //! delay), and the user's subscription to ntfy, a service that sends pages to their phone.
 //!
+//! - `card` renders an alert, and `acknowledge_all` acknowledges all alerts of a room.
+//! - `notified` finds out when a page or another urgent notification is outdated.
+//! - `warnings` tells the user when a change would affect paging.
+//!
 //! For loading pages of history, see `conversations/paging.rs` instead.
+
+pub(crate) mod acknowledge_all;
+mod card;
+pub(crate) mod notified;
+pub(crate) mod warnings;
+
+use std::time::Duration;
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::ntfy::{Ntfy, NtfyStatus, SetNtfy, TestPage};
 use chatty_protocol::features::room::paging::{
-    AcknowledgeAlerts, GetPaging, RevokePagingWebhook, SetFallback,
+    GetPaging, PagingWebhook, RevokePagingWebhook, SetFallback,
 };
 use chatty_protocol::features::{Feature, FeatureUpdate as _, Query as _};
-use chatty_protocol::id::AccountId;
 use chatty_protocol::session::RawUpdate;
-use chatty_protocol::time::Key;
-use chatty_protocol::types::alert::{PAGES_FOR_MS, State, acknowledgers};
+use chatty_protocol::time::Time;
+use chatty_protocol::types::strings::name::fold;
 
 use crate::conversations::Conversations;
-use crate::conversations::timeline::{NewerEntries, RawEntry};
-use crate::model::{
-    AlertCard, AlertState, Author, ConversationId, PagingAction, PagingState, RequestStatus,
-    TimelineEntry, Urgency,
-};
+use crate::model::{PagingAction, PagingState, RequestStatus};
+use crate::paging::acknowledge_all::AcknowledgeAll;
+use crate::paging::notified::NotifiedMessages;
 use crate::requests::RequestPurpose;
 use crate::session::{NO_CONVERSATION, Session};
 use crate::translation::translate;
 
-const MINUTE_MS: u64 = 60_000;
+/// How often the settings are loaded while an open alert is on screen. Servers don't report who can
+/// be reached, and that decides whether the alert has been escalated.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(15);
 
-/// The part of the view that loads and changes the settings for paging.
+/// The part of the view that is about paging.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Paging {
     /// The settings as a server last sent them, and the status of the latest change.
-    pub(crate) state: PagingState,
+    state: PagingState,
+    /// When the settings arrived, in Unix milliseconds.
+    loaded_ms: Option<u64>,
+    /// The earliest time at which an alert on screen makes the settings load again.
+    refresh_at: Time,
+    shows_open_alert: bool,
+    pub(crate) notified: NotifiedMessages,
+    pub(crate) acknowledge_all: AcknowledgeAll,
 }
 
 impl Paging {
+    pub(crate) fn render(&self) -> PagingState {
+        PagingState { notified: self.notified.render(), ..self.state.clone() }
+    }
+
+    /// The paging webhooks that concern the user, as a server last sent them.
+    pub(crate) fn webhooks(&self) -> &[PagingWebhook] {
+        &self.state.webhooks
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Time> {
+        let refresh_at = self.shows_open_alert.then_some(self.refresh_at);
+        refresh_at.into_iter().chain(self.notified.deadline()).min()
+    }
+
+    /// Sends the background requests that are due.
+    pub(crate) fn advance(&mut self, shows_open_alert: bool, session: &mut Session) {
+        self.notified.advance(session);
+
+        self.shows_open_alert = shows_open_alert && session.server_minor().is_some();
+        if self.shows_open_alert && self.refresh_at <= session.now() {
+            self.refresh_at = session.now() + REFRESH_INTERVAL;
+            session.load(&GetPaging::default());
+        }
+    }
+
     /// Handles an update if it is about paging, and returns whether it was.
-    pub(crate) fn on_update(&mut self, update: &RawUpdate) -> bool {
+    pub(crate) fn on_update(&mut self, update: &RawUpdate, session: &Session) -> bool {
         if let Some(ntfy) = NtfyStatus::read(update) {
             self.state.ntfy = ntfy;
         } else if let Some(settings) = GetPaging::response_in(update) {
             self.state.webhooks = settings.webhooks;
             self.state.fallbacks = settings.fallbacks;
             self.state.ntfy = settings.ntfy;
+            self.loaded_ms = Some(session.clock_ms());
         } else {
             return false;
         }
         true
+    }
+
+    /// The known webhooks that page `group` from the room with this name.
+    fn webhooks_for(&self, room: &str, group: &str) -> Vec<&PagingWebhook> {
+        let is_match = |webhook: &&PagingWebhook| {
+            is_in_room(webhook, room) && fold(&webhook.group) == fold(group)
+        };
+        self.state.webhooks.iter().filter(is_match).collect()
+    }
+
+    /// How many open alerts page `group` from the room with this name.
+    pub(crate) fn open_alerts(&self, room: &str, group: &str) -> u32 {
+        let counts = self.webhooks_for(room, group).into_iter().map(|webhook| webhook.open_alerts);
+        counts.fold(0, u32::saturating_add)
     }
 
     pub(crate) fn act(
@@ -77,7 +134,7 @@ impl Paging {
             }
             PagingAction::RemoveNtfy => self.send_change(&SetNtfy::new(None), session),
             PagingAction::Test => self.send_change(&TestPage::default(), session),
-            PagingAction::AcknowledgeAll => acknowledge_all(conversations, session),
+            PagingAction::AcknowledgeAll => self.acknowledge_all.start(conversations, session),
         }
     }
 
@@ -97,83 +154,7 @@ impl Paging {
     }
 }
 
-/// Acknowledges the open alerts of the active room.
-fn acknowledge_all(conversations: &Conversations, session: &mut Session) {
-    let Some(conv @ ConversationId::Room(room)) = conversations.active_id() else { return };
-    let Some(conversation) = conversations.get(&conv) else { return };
-    let timeline = &conversation.timeline;
-
-    // Acknowledge only up to the newest entry, so that an alert that fires after the click stays
-    // open. If the end of the timeline isn't loaded, that entry is unknown, and there is no limit.
-    let is_end_loaded = timeline.below() == NewerEntries::Nothing;
-    let upto = timeline.newest().filter(|_| is_end_loaded).unwrap_or(Key::MAX);
-    session.request_feature(conv, RequestPurpose::Quiet, &AcknowledgeAlerts::new(room, upto));
-}
-
-impl RawEntry {
-    /// Whether this entry is an alert that is neither acknowledged nor resolved.
-    pub(crate) fn is_open_alert(&self) -> bool {
-        self.alert.as_ref().is_some_and(|alert| alert.state(&self.reactions) == State::Firing)
-    }
-}
-
-/// Adds the alert of `entry`, if it has one, to its rendered form `shown`. `newest_first` are the
-/// loaded entries of its conversation, and `me` is the user's account.
-pub(crate) fn render<'a>(
-    entry: &RawEntry,
-    newest_first: impl Iterator<Item = &'a RawEntry>,
-    me: AccountId,
-    shown: &mut TimelineEntry,
-) {
-    let Some(alert) = &entry.alert else { return };
-    let author = |(user, nick): &(AccountId, String)| Author::new(*user, nick, *user == me);
-    let is_open = entry.is_open_alert();
-
-    // An alert is acknowledged with the same controls as an urgent message.
-    shown.urgency = Some(Urgency {
-        acknowledged: acknowledgers(&entry.reactions).map(author).collect(),
-        needs_my_acknowledgement: is_open,
-        ..Urgency::default()
-    });
-
-    // The newest of several open alerts offers to acknowledge them all. The first `next()` is the
-    // newest open alert, and the second shows whether there is another.
-    let mut open_alerts = newest_first.filter(|other| other.is_open_alert());
-    let is_newest_open = is_open && open_alerts.next().is_some_and(|newest| newest.id == entry.id);
-    let is_last_of_several = is_newest_open && open_alerts.next().is_some();
-
-    let report = &alert.report;
-    let lasted_ms = match (report.started_ms, report.resolved_ms) {
-        (Some(start_ms), Some(end_ms)) if end_ms > start_ms => Some(end_ms - start_ms),
-        _ => None,
-    };
-
-    shown.alert = Some(Box::new(AlertCard {
-        state: match alert.state(&entry.reactions) {
-            State::Firing => AlertState::Firing,
-            State::Acknowledged => AlertState::Acknowledged,
-            State::Resolved => AlertState::Resolved,
-        },
-        title: report.title.clone(),
-        description: report.description.clone(),
-        labels: report.labels.iter().map(ToString::to_string).collect(),
-        source: report.source.clone(),
-        runbook: report.runbook.clone(),
-        // The monitoring system reports the start, and `fired_ms` is when a server learned of it.
-        // Show whichever is earlier.
-        started_ms: report.started_ms.map_or(alert.fired_ms, |ms| ms.min(alert.fired_ms)),
-        lasted_ms,
-        group: alert.group.clone(),
-        paged: entry.attention.urgent_for.iter().map(author).collect(),
-        // The fallback group, and the time from which it is paged.
-        escalation: alert.fallback.as_ref().map(|fallback| {
-            let delay_ms = u64::from(fallback.after_minutes) * MINUTE_MS;
-            (fallback.group.clone(), alert.fired_ms.saturating_add(delay_ms))
-        }),
-        // The delay is 0 if nobody in the alert's own group could be reached.
-        skipped_group: alert.fallback.as_ref().is_some_and(|fallback| fallback.after_minutes == 0),
-        is_unpaged: alert.is_unpaged,
-        pages_until_ms: alert.fired_ms.saturating_add(PAGES_FOR_MS),
-        is_last_of_several,
-    }));
+/// Whether a webhook posts in the room with this name.
+fn is_in_room(webhook: &PagingWebhook, room: &str) -> bool {
+    webhook.room.as_deref().is_some_and(|name| fold(name) == fold(room))
 }

@@ -10,6 +10,7 @@
 
 pub(crate) mod account;
 pub(crate) mod messages;
+pub(crate) mod paging;
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
@@ -22,6 +23,7 @@ use chatty_protocol::types::secret::Secret;
 
 use crate::requests::account::{AccountCommand, ClusterRoomAction, NewRoom, Refresh};
 use crate::requests::messages::MessageRequest;
+use crate::requests::paging::PagingCheck;
 
 /// Why a request was sent, which determines how its response is handled.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -136,6 +138,8 @@ pub(crate) enum RequestPurpose {
     ChangeUserGroup,
     /// To change how alerts page those who are on call, or to test that.
     Paging,
+    /// To find out something about paging in the background.
+    PagingCheck(PagingCheck),
     /// To make a change whose effect arrives as an update. Unlike with `Nothing`, every failure is
     /// shown.
     Quiet,
@@ -170,6 +174,7 @@ impl RequestPurpose {
             | Self::TopicAuthor
             | Self::Background
             | Self::Owner
+            | Self::PagingCheck(_)
             | Self::Messages(_)
             | Self::Plan(PlanRequest::List)
             | Self::Report(ReportRequest::List) => false,

@@ -27,6 +27,7 @@ mod client_events;
 mod responses;
 mod rooms;
 mod pages;
+mod paging;
 mod people;
 mod plans;
 mod capabilities;
@@ -151,8 +152,10 @@ pub struct View {
     /// The originals of forwarded messages.
     quotations: Quotations,
     user_groups: UserGroupsState,
-    /// The settings for paging those who are on call. This is not about pages of history.
+    /// Paging those who are on call. This is not about pages of history.
     paging: Paging,
+    /// Whether the front end shows pages even without Activity.
+    wants_pages: bool,
     /// The outputs that the front end has not taken yet.
     outputs: VecDeque<Output>,
     /// The stored copy of recent data, or `None` unless the front end works offline.
@@ -199,6 +202,7 @@ impl View {
             quotations: Quotations::default(),
             user_groups: UserGroupsState::default(),
             paging: Paging::default(),
+            wants_pages: false,
             outputs: VecDeque::new(),
             cache: None,
             converts_shortcodes: false,
@@ -328,6 +332,7 @@ impl View {
             self.apps.deadline(),
             self.plans.deadline(),
             self.attention.deadline(),
+            self.paging.deadline(),
             self.people.deadline(&self.session),
             self.preferences.notifications.deadline(),
             self.files.tickets.deadline(),
@@ -500,6 +505,7 @@ impl View {
 
         // Let the parts send the requests that their state calls for.
         self.advance_attention();
+        self.advance_paging();
         self.push.sync(self.follower.latest_request(), self.account.renewals(), &mut self.session);
         self.rooms.panel.advance(
             &mut self.messages.refresher,

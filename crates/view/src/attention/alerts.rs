@@ -8,8 +8,11 @@
 //! A message can still notify several times on purpose: an urgent message sends reminders, and a
 //! message from a monitoring system notifies again each time that its alarm fires.
 
+use std::time::Duration;
+
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::account::notifications::Alert;
+use chatty_protocol::time::Time;
 
 use crate::conversations::{Conversations, entry_text};
 use crate::messages::link;
@@ -19,12 +22,23 @@ use crate::session::Session;
 
 /// How many alerts are remembered.
 const RECENT_MAX: usize = 256;
+/// For this long, the same page counts as a duplicate, such as the one that follows a failover.
+/// After that it is a reminder for an older alert, which a page doesn't name.
+const PAGE_DUPLICATE_WINDOW: Duration = Duration::from_mins(3);
+
+/// Who has made an [`Alert`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AlertSource {
+    Server,
+    /// The view, for example for a highlight word. Only servers know whom to page.
+    View,
+}
 
 /// Remembers the latest alerts, so that each notifies the user at most once.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Alerts {
-    /// Oldest first, up to [`RECENT_MAX`].
-    recent: Vec<AlertId>,
+    /// Oldest first, up to [`RECENT_MAX`], each with the time at which it was handled.
+    recent: Vec<(AlertId, Time)>,
 }
 
 /// Identifies one occasion on which a message notifies the user.
@@ -36,6 +50,7 @@ struct AlertId {
     /// When the alarm last fired, in Unix milliseconds, if the message is from a monitoring
     /// system. Otherwise 0.
     fired_ms: u64,
+    is_page: bool,
 }
 
 impl Alerts {
@@ -47,6 +62,7 @@ impl Alerts {
     pub(crate) fn notification(
         &mut self,
         alert: Alert,
+        source: AlertSource,
         reading: &Reading,
         conversations: &mut Conversations,
         session: &Session,
@@ -58,11 +74,16 @@ impl Alerts {
         let entry = entry_text::entry(EntryId::default(), &line, None)?;
 
         let fired_ms = entry.alert.as_ref().map_or(0, |alarm| alarm.fired_ms);
-        let id = AlertId { message, round, fired_ms };
-        if self.recent.contains(&id) {
+        let is_page = entry.alert.is_some() && source == AlertSource::Server;
+        let id = AlertId { message, round, fired_ms, is_page };
+
+        let now = session.now();
+        self.recent
+            .retain(|(earlier, at)| !earlier.is_page || now.since(*at) < PAGE_DUPLICATE_WINDOW);
+        if self.recent.iter().any(|(earlier, _)| *earlier == id) {
             return None;
         }
-        self.recent.push(id);
+        self.recent.push((id, now));
         let excess = self.recent.len().saturating_sub(RECENT_MAX);
         self.recent.drain(..excess);
 
@@ -82,7 +103,9 @@ impl Alerts {
             conversation.notified_at = conversation.notified_at.max(key);
         }
 
-        let is_urgent = entry.awaits_acknowledgement_by(session.me());
+        // Every open alert waits for an acknowledgement, but only a page for it is urgent.
+        let can_be_urgent = is_page || entry.alert.is_none();
+        let is_urgent = can_be_urgent && entry.awaits_acknowledgement_by(session.me());
         if !is_urgent && (is_visible || was_notified) {
             return None;
         }

@@ -11,6 +11,7 @@
 //!   with their unread counts.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use chatty_protocol::client::{Ticket, named};
 use chatty_protocol::event::Rank;
@@ -32,6 +33,10 @@ use crate::thread_drafts::ThreadDrafts;
 
 /// The maximum number of keys in [`Conversation::read_logs`].
 const READ_LOGS_MAX: usize = 256;
+
+/// The least time between two notifications for a room's alerts, so that a storm doesn't ring for
+/// each one. Pages are not affected.
+const ALERT_NOTIFICATION_GAP: Duration = Duration::from_mins(1);
 
 /// The view's state of one room or direct conversation.
 #[derive(Clone, Debug)]
@@ -103,6 +108,8 @@ pub(crate) struct Conversation {
     pub(crate) divider: Option<Divider>,
     /// The key of the last message that caused a notification.
     pub(crate) notified_at: Option<Key>,
+    /// The earliest time at which an alert may cause an ordinary notification again.
+    pub(crate) alerts_notify_from: Time,
     /// The key of the newest message that any server has reported in the conversation list.
     pub(crate) last: Option<Key>,
     /// The maximum number of entries that stay loaded while the conversation isn't active.
@@ -228,6 +235,7 @@ impl Conversation {
             late: None,
             divider: None,
             notified_at: None,
+            alerts_notify_from: Time::default(),
             last: None,
             entries_max: INACTIVE_ENTRIES_MAX,
             visited: 0,
@@ -280,6 +288,15 @@ impl Conversation {
         // Over the limit, the logs that were added first are dropped.
         let excess = self.read_logs.len().saturating_sub(READ_LOGS_MAX);
         self.read_logs.drain(..excess);
+    }
+
+    /// Whether an alert may cause an ordinary notification now. If so, it counts as having done so.
+    pub(crate) fn lets_alert_notify(&mut self, now: Time) -> bool {
+        let is_allowed = self.alerts_notify_from <= now;
+        if is_allowed {
+            self.alerts_notify_from = now + ALERT_NOTIFICATION_GAP;
+        }
+        is_allowed
     }
 }
 

@@ -15,7 +15,7 @@ pub use chatty_protocol::features::room::paging::{
 use chatty_protocol::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 
-use super::{Author, RequestStatus};
+use super::{Author, ConversationId, RequestStatus};
 
 /// An alert of a paging webhook. Its entry's [urgency](super::Urgency) says who has acknowledged it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -42,12 +42,12 @@ pub struct AlertCard {
     pub group: String,
     /// Whom it paged first.
     pub paged: Vec<Author>,
-    /// The fallback group when it fired, and from which Unix millisecond that is paged.
-    // The fallback group's name as it was when the alert fired, and the time at which paging that
-    // group starts.
+    /// The fallback group, and from which Unix millisecond that is paged.
     pub escalation: Option<(String, u64)>,
     /// Whether the fallback group was paged at once, because nobody else could be reached.
     pub skipped_group: bool,
+    /// Whether nobody in its group can be reached now, so that the fallback group doesn't wait.
+    pub is_group_unreachable: bool,
     /// Whether nobody could be paged when it fired.
     pub is_unpaged: bool,
     /// When its pages stop, in Unix milliseconds.
@@ -84,6 +84,23 @@ pub struct PagingState {
     pub ntfy: NtfyStatus,
     /// The status of the latest change or test.
     pub status: RequestStatus,
+    /// What has become of the latest urgent notifications, oldest first.
+    pub notified: Vec<NotifiedMessage>,
+}
+
+/// The message of an urgent [notification](super::Notification), such as a page.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct NotifiedMessage {
+    /// The message's link, as in the notification.
+    pub link: String,
+    /// Where it was sent.
+    pub conversation: ConversationId,
+    /// Whether it still waits for an acknowledgement.
+    pub is_waiting: bool,
+    /// If it no longer waits: how many open alerts its page still stands for. With none, remove the notification.
+    pub other_alerts: u32,
 }
 
 /// Something to do with paging.

@@ -31,6 +31,7 @@ use chatty_protocol::id::RoomId;
 use chatty_protocol::session::{Line, RawUpdate};
 use chatty_protocol::types::message::{MessageRef, MessageUpdate};
 
+use crate::attention::alerts::AlertSource;
 use crate::attention::threads::position_thread;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{ConversationId, Visibility};
@@ -108,7 +109,7 @@ impl View {
     }
 
     /// The active conversation, or `None` if there is none or the front end is hidden.
-    fn conversation_in_sight(&self) -> Option<ConversationId> {
+    pub(super) fn conversation_in_sight(&self) -> Option<ConversationId> {
         let conv = self.conversations.active_id()?;
         self.reading.is_seen(conv, &self.conversations).then_some(conv)
     }
@@ -256,7 +257,7 @@ impl View {
                 self.on_thread_summary(summary);
             }
         } else if let Some(alert) = Alert::read(update) {
-            self.on_alert(alert);
+            self.on_alert(alert, AlertSource::Server);
         } else if let Some(sites) = MissingSites::read(update) {
             attention.sites.on_sites(sites);
         } else if let Some(rule) = RoomMentionRule::read(update) {
@@ -333,15 +334,27 @@ impl View {
 
     /// Notifies the user of an alert's message, unless it is deleted or its author is ignored.
     /// `alerts` also skips a message that the user knows of already.
-    fn on_alert(&mut self, alert: Alert) {
+    pub(super) fn on_alert(&mut self, alert: Alert, source: AlertSource) {
+        let line = alert.line.clone();
         let is_deleted =
-            alert.line.identity().is_some_and(|message| self.messages.deleted().contains(&message));
-        if !is_deleted && !self.preferences.is_ignored(alert.line.event.actor) {
-            let alerts = &mut self.attention.alerts;
-            let notification =
-                alerts.notification(alert, &self.reading, &mut self.conversations, &self.session);
-            self.outputs.extend(notification.map(Output::Notify));
+            line.identity().is_some_and(|message| self.messages.deleted().contains(&message));
+        if is_deleted || self.preferences.is_ignored(line.event.actor) {
+            return;
         }
+
+        let notification = self.attention.alerts.notification(
+            alert,
+            source,
+            &self.reading,
+            &mut self.conversations,
+            &self.session,
+        );
+        let Some(notification) = notification else { return };
+
+        if notification.is_urgent {
+            self.paging.notified.follow(&line, notification.conversation, self.session.now());
+        }
+        self.outputs.push_back(Output::Notify(notification));
     }
 
     /// Notifies the user of a message for which the server may send no alert, such as one that
@@ -354,7 +367,7 @@ impl View {
             // The room's name is looked up later. Further rounds are reminders of urgent messages.
             let room_name = None;
             let round = 0;
-            self.on_alert(Alert::new(line.clone(), room_name, round));
+            self.on_alert(Alert::new(line.clone(), room_name, round), AlertSource::View);
         }
     }
 

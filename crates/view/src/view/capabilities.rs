@@ -27,6 +27,9 @@ pub enum Capability {
     Quotations,
     /// In outgoing text, a shortcode such as `:tada:` becomes its emoji.
     Shortcodes,
+    /// Pages for a user who is on call, as urgent notifications. Servers count the session as a way
+    /// to reach the user, so the front end must show them. `Activity` includes this.
+    Pages,
 }
 
 impl View {
@@ -48,6 +51,7 @@ impl View {
         self.reports.is_wanted |= is_included(Capability::Reports);
         self.quotations.is_wanted |= is_included(Capability::Quotations);
         self.converts_shortcodes |= is_included(Capability::Shortcodes);
+        self.wants_pages |= is_included(Capability::Pages);
         self
     }
 

@@ -14,6 +14,7 @@
 use chatty_protocol::client::{Attached, ClientEvent};
 use chatty_protocol::event::Body;
 use chatty_protocol::features::FeatureUpdate as _;
+use chatty_protocol::features::account::notifications::Alert;
 use chatty_protocol::features::account::second_factor::WrongCodes;
 use chatty_protocol::features::admin::external::ExternalStatus;
 use chatty_protocol::features::admin::identities::OwnIdentities;
@@ -33,6 +34,7 @@ use chatty_protocol::features::timeline::typing::Typing;
 use chatty_protocol::session::{Level, Line, RawUpdate};
 use chatty_protocol::types::message::MessageUpdate;
 
+use crate::attention::alerts::AlertSource;
 use crate::commands::format;
 use crate::commands::moderation::on_room_details;
 use crate::connection;
@@ -135,6 +137,7 @@ impl View {
         // `attached.outage` is how long the client was without a server.
         let active = self.navigation.active_or_landing(&self.conversations);
         self.attach_attention(attached.outage);
+        self.watch_pages();
         self.follower.on_attached(active, &mut self.conversations, &mut self.session);
         self.account.on_attached(active, &mut self.session);
         self.reading.resend_marks(
@@ -198,9 +201,12 @@ impl View {
         // These parts see every update, whichever part it is for.
         self.people.on_update(update, &self.session);
         self.quotations.on_update(update);
+        self.paging.notified.on_update(update, &self.session);
         if self.session.has_activity() {
             // Activity is the panel of the user's mentions, threads and saved messages.
             self.observe_update(update);
+        } else if let Some(page) = Alert::read(update) {
+            self.on_alert(page, AlertSource::Server);
         }
 
         if let Some(list) = ConversationsUpdate::read(update) {
@@ -253,7 +259,7 @@ impl View {
             || self.on_plans_update(update)
             || self.reports.on_update(update, &mut self.session)
             || self.on_user_group_update(update)
-            || self.paging.on_update(update)
+            || self.paging.on_update(update, &self.session)
             || self.polls.on_update(update)
             || self.route_message_update(update);
         if !is_handled {
@@ -453,6 +459,13 @@ impl View {
         let notifies =
             counts_as_mention || (!is_hidden && self.preferences.notifies_all(conv, &self.session));
         if !notifies {
+            return;
+        }
+
+        if line.event.is_alert()
+            && let Some(conversation) = self.conversations.get_mut(&conv)
+            && !conversation.lets_alert_notify(self.session.now())
+        {
             return;
         }
 

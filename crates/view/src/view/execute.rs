@@ -73,7 +73,7 @@ impl View {
             Action::SetDraft(text) => self.type_draft(text),
             Action::Submit => self.submit(),
             Action::SubmitConfirmed => self.submit_draft(),
-            Action::RunCommand(text) => self.run_without_composer(self.parse(&text)),
+            Action::RunCommand(text) => self.warn_and_run(self.parse(&text)),
             // If the user already has a group with these people, no request is needed.
             Action::Request(Request::OpenGroup(nicks))
                 if let Some(conv) = self.rooms.group_with(&nicks, &self.conversations) =>
@@ -82,8 +82,14 @@ impl View {
             }
             // A `Request` comes from a dialog or a menu, and runs as the equivalent command.
             Action::Request(request) => {
+                // The dialog that confirms a kick or a ban has already warned about paging.
+                let is_warned = matches!(request, Request::Kick { .. } | Request::Ban { .. });
                 let command = typed::command(request).unwrap_or_else(ParsedInput::Invalid);
-                self.run_without_composer(command);
+                if is_warned {
+                    self.run_without_composer(command);
+                } else {
+                    self.warn_and_run(command);
+                }
             }
             Action::Account(account_action) => self.account.run_action(
                 account_action,
@@ -355,6 +361,14 @@ impl View {
         let with_tags = group_title(&others);
         with_tags.to_lowercase() == lowercase_title
             || without_tags.to_lowercase() == lowercase_title
+    }
+
+    /// Like [`Self::run_without_composer`], with a warning if the command affects paging.
+    fn warn_and_run(&mut self, command: ParsedInput) {
+        if let Some(active) = self.conversations.active_id() {
+            self.warn_about_paging(active, &command);
+        }
+        self.run_without_composer(command);
     }
 
     /// Executes a command that did not come from the composer.

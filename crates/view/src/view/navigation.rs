@@ -305,6 +305,7 @@ impl View {
             // The user is still in this room. It stays listed until `on_left` handles the response.
             ConversationId::Room(room) if self.conversations.removal_reason(conv).is_none() => {
                 let room = conversation.room_reference(room);
+                self.warn_before_leaving(conv);
                 self.session.request(
                     conv,
                     RequestPurpose::Leave,

@@ -110,6 +110,13 @@ impl View {
 
     /// Handles a failed request or message, and shows a prompt if the action behind it needs one.
     pub(super) fn on_attempt_failed(&mut self, ticket: Ticket, failure: &Failure) {
+        if let Some(retry) = self.paging.acknowledge_all.retry(ticket, failure, &mut self.session) {
+            if let Some(attempt) = self.prompts.take_attempt(ticket) {
+                self.prompts.track(retry, attempt);
+            }
+            return;
+        }
+
         let attempt = match self.prompts.take_attempt(ticket) {
             Some(attempt) if *failure != Failure::Ended => attempt,
             // There is no prompt without a recorded action, or when the client has ended.

@@ -94,7 +94,7 @@ impl View {
             reports: self.reports.render(&self.messages, &self.session),
             email: self.account.state().email.clone(),
             user_groups: self.user_groups.clone(),
-            paging: self.paging.state.clone(),
+            paging: self.paging.render(),
             uploads: self.files.render_uploads(),
             upload_checks: self.files.uploads.checks().to_vec(),
             activity: self.render_activity(),
@@ -536,9 +536,7 @@ impl View {
 
         // "Paging" here means alerts that page people, and not pages of history.
         let conversation = self.conversations.get(&conv);
-        let loaded_entries =
-            conversation.into_iter().flat_map(|conversation| conversation.timeline.newest_first());
-        crate::paging::render(entry, loaded_entries, self.session.me(), shown);
+        self.paging.render_alert(entry, conversation, &self.session, shown);
 
         self.add_mentioned(entry, shown);
         self.polls.render(conv, entry, matcher, shown, &self.session);

@@ -252,6 +252,7 @@ impl View {
                 self.reports.on_response(request, None, &mut self.session)
             }
             (RequestPurpose::Paging, _) => self.paging.on_response(None, &mut self.session),
+            (RequestPurpose::PagingCheck(check), answer) => self.on_paging_checked(&check, &answer),
             (RequestPurpose::Push, _) => self.push.on_response(ticket, None),
             (RequestPurpose::ChangeApp, _) => self.apps.on_changed(None, &mut self.session),
             (RequestPurpose::ChangeUserGroup, _) => self.on_user_group_changed(None),
@@ -651,6 +652,7 @@ impl View {
                 self.reports.on_response(request, Some(failure), &mut self.session)
             }
             RequestPurpose::Paging => self.paging.on_response(Some(failure), &mut self.session),
+            RequestPurpose::PagingCheck(check) => self.on_paging_check_failed(&check, failure),
             RequestPurpose::Push => self.push.on_response(ticket, Some(failure)),
             RequestPurpose::Call(attempt) => self.calls.on_refused(attempt, failure),
             RequestPurpose::Interaction(id) => {

@@ -12,7 +12,7 @@ use chatty_protocol::features::profiles::{UpdateProfile, UserStatus};
 use chatty_protocol::types::annotation::check_reaction;
 use chatty_protocol::types::message::{MessageRef, Reply};
 
-use crate::commands::confirm::{is_confirmed, warning};
+use crate::commands::confirm::{irreversible, is_confirmed, warning};
 use crate::commands::grammar::{ParsedInput, password_at};
 use crate::commands::messages::MessageCommand;
 use crate::composer::type_ahead::TypeAhead;
@@ -36,6 +36,8 @@ impl View {
             let was_asked = self.mark_draft_as_asked(active);
             let is_confirmation = was_asked && self.prompts.accepts_repetition();
             if !is_confirmation {
+                let command = self.parse(self.composer.draft(&self.conversations));
+                self.warn_about_paging(active, &command);
                 return self.ask_to_confirm(active, warning);
             }
         }
@@ -185,6 +187,11 @@ impl View {
         // Invalid input stays in the composer, so that the user can correct it.
         if !matches!(input, ParsedInput::Invalid(_)) {
             self.composer.set_draft(String::new(), &mut self.conversations, &self.session);
+        }
+
+        // A command that can't be undone got this warning with its question.
+        if irreversible(&input).is_none() {
+            self.warn_about_paging(active, &input);
         }
 
         // `/status` alone shows the servers' status. With a text after it, it parses the same, but

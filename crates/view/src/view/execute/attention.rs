@@ -76,6 +76,7 @@ impl View {
         let works_without_activity = matches!(
             action,
             AttentionAction::Shown(_)
+                | AttentionAction::Acknowledge(_)
                 | AttentionAction::SetTimeZone(..)
                 | AttentionAction::PreviewUnread(_)
                 | AttentionAction::RefreshUnread
@@ -373,14 +374,17 @@ impl View {
         conv: ConversationId,
         command: AttentionCommand,
     ) -> Result<bool, String> {
-        self.require_activity()?;
+        if !matches!(command, AttentionCommand::Acknowledge { .. }) {
+            self.require_activity()?;
+        }
+
         match command {
             AttentionCommand::Urgent(text) => return Ok(self.send_urgent(conv, &text)),
             AttentionCommand::Activity(arguments) => {
                 let action = self.activity_action(&arguments)?;
                 self.try_attention_action(action)?;
             }
-            AttentionCommand::Acknowledge { words } => self.run_acknowledge(&words)?,
+            AttentionCommand::Acknowledge { words } => self.run_acknowledge(conv, &words)?,
             AttentionCommand::MarkRead(scope) => {
                 let action = match scope.as_str() {
                     "" => AttentionAction::MarkConversationRead(conv),
@@ -455,10 +459,10 @@ impl View {
     ///
     /// The word `all` is special in a conversation that has alerts from a monitoring system. There
     /// it acknowledges all of those alerts, which the `paging` part does.
-    fn run_acknowledge(&mut self, words: &str) -> Result<(), String> {
-        let means_all_alerts =
-            words == "all" && self.choose_message("", |_, entry| entry.alert.is_some()).is_ok();
-        if means_all_alerts {
+    fn run_acknowledge(&mut self, conv: ConversationId, words: &str) -> Result<(), String> {
+        let has_alerts = self.paging.notified.has_page_from(conv)
+            || self.choose_message("", |_, entry| entry.alert.is_some()).is_ok();
+        if words == "all" && has_alerts {
             self.paging.act(PagingAction::AcknowledgeAll, &self.conversations, &mut self.session);
             return Ok(());
         }

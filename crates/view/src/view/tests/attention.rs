@@ -6,6 +6,7 @@ mod content;
 mod groups;
 mod names;
 mod notifications;
+mod paging;
 mod threads;
 mod unread;
 mod offline_table;
@@ -121,7 +122,8 @@ impl Team {
         };
         let seed = self.users.len() as u64 + 1;
         let view = View::new(Config { client, seed, landing: "deck".into(), kept });
-        let view = if has_activity { view.with_activity().with_profiles() } else { view };
+        let mut view = if has_activity { view.with_activity().with_profiles() } else { view };
+        view.wants_pages = true;
         let view = match self.web_queue.as_mut().map(std::mem::take) {
             Some(queue) => view
                 .with_all_except(&[])

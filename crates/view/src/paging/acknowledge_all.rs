@@ -1,0 +1,74 @@
+//! Acknowledges all open alerts of a room.
+//!
+//! A server writes the acknowledgements in batches, and responds after the last. With thousands of
+//! alerts, or while the server is busy, the request can time out first. Repeating it is harmless,
+//! and continues with the alerts that are still open.
+
+use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::features::room::paging::AcknowledgeAlerts;
+use chatty_protocol::time::Key;
+
+use crate::conversations::Conversations;
+use crate::conversations::timeline::NewerEntries;
+use crate::model::ConversationId;
+use crate::requests::{RequestPurpose, is_temporary};
+use crate::session::Session;
+use crate::tr;
+
+/// How often the request is repeated before its failure is shown.
+const RETRIES_MAX: u8 = 8;
+
+/// The user's latest request to acknowledge all alerts.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct AcknowledgeAll {
+    latest: Option<Sent>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Sent {
+    ticket: Ticket,
+    request: AcknowledgeAlerts,
+    retries_left: u8,
+}
+
+impl AcknowledgeAll {
+    /// Acknowledges the open alerts of the active room.
+    pub(super) fn start(&mut self, conversations: &Conversations, session: &mut Session) {
+        let Some(conv @ ConversationId::Room(room)) = conversations.active_id() else { return };
+        let Some(conversation) = conversations.get(&conv) else { return };
+        let timeline = &conversation.timeline;
+
+        // Acknowledge only up to the newest entry, so that an alert that fires after the click
+        // stays open. If the end of the timeline isn't loaded, that entry is unknown, and there is
+        // no limit.
+        let is_end_loaded = timeline.below() == NewerEntries::Nothing;
+        let upto = timeline.newest().filter(|_| is_end_loaded).unwrap_or(Key::MAX);
+
+        let request = AcknowledgeAlerts::new(room, upto);
+        let confirmation = tr!("view-alerts-acknowledged", "The alerts are acknowledged.");
+        session.request_feature(conv, RequestPurpose::Done(confirmation), &request);
+        self.latest =
+            Some(Sent { ticket: session.last_ticket(), request, retries_left: RETRIES_MAX });
+    }
+
+    /// Repeats the request if it is the one that has failed, and if that can help. Returns the new
+    /// ticket in that case. Without a server, the user must learn at once that pages go on.
+    pub(crate) fn retry(
+        &mut self,
+        failed: Ticket,
+        failure: &Failure,
+        session: &mut Session,
+    ) -> Option<Ticket> {
+        let sent = self.latest.take_if(|sent| sent.ticket == failed)?;
+        let retries_left = sent.retries_left.checked_sub(1)?;
+        if !is_temporary(failure) || session.server_minor().is_none() {
+            return None;
+        }
+
+        let (conv, purpose) = session.take_request(failed)?;
+        session.request_feature(conv, purpose, &sent.request);
+        let ticket = session.last_ticket();
+        self.latest = Some(Sent { ticket, retries_left, ..sent });
+        Some(ticket)
+    }
+}

@@ -1,0 +1,238 @@
+//! Follows the messages of urgent notifications until they no longer wait for the user, so that a
+//! front end can remove its banner and its system notification.
+//!
+//! Servers report changes only in the open rooms, and a report can be lost with a server. So each
+//! message is also read again at intervals.
+//!
+//! A page shows one alert, but stands for all open alerts of its webhook. When the shown alert
+//! ends, the page is therefore over only once the server counts no others.
+
+use std::time::Duration;
+
+use chatty_protocol::client::Failure;
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::FeatureUpdate as _;
+use chatty_protocol::features::room::paging::GetPaging;
+use chatty_protocol::features::timeline::read_messages::{ReadMessages, Selection};
+use chatty_protocol::session::{Line, Page, RawUpdate};
+use chatty_protocol::time::Time;
+use chatty_protocol::types::alert::PAGES_FOR_MS;
+use chatty_protocol::types::message::MessageUpdate;
+
+use crate::conversations::entry_text;
+use crate::conversations::timeline::RawEntry;
+use crate::messages::link;
+use crate::model::{ConversationId, EntryId, NotifiedMessage};
+use crate::requests::paging::PagingCheck;
+use crate::requests::{RequestPurpose, is_temporary};
+use crate::session::{NO_CONVERSATION, Session};
+
+/// The most messages that are followed. The oldest notification is forgotten first.
+const FOLLOWED_MAX: usize = 16;
+/// For this long, a notification is fresh. Pages and reminders are at most half an hour apart.
+const FRESH_FOR: Duration = Duration::from_mins(35);
+/// The time between two checks of a fresh notification.
+const FRESH_INTERVAL: Duration = Duration::from_secs(5);
+/// The time between two later checks.
+const LATE_INTERVAL: Duration = Duration::from_mins(1);
+/// A notification of this age is over in any case.
+const AGE_MAX: Duration = Duration::from_millis(PAGES_FOR_MS);
+
+/// The messages of the latest urgent notifications.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NotifiedMessages {
+    /// Oldest first.
+    followed: Vec<Followed>,
+}
+
+#[derive(Clone, Debug)]
+struct Followed {
+    message: Identity,
+    conv: ConversationId,
+    /// The message in its latest known state.
+    entry: RawEntry,
+    stage: Stage,
+    notified_at: Time,
+    check_at: Time,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stage {
+    /// The message waits for an acknowledgement.
+    Waiting,
+    /// The page's alert has ended, and the other alerts have not been counted yet.
+    Counting,
+    /// The page's alert has ended, but this many others are open.
+    OthersOpen(u32),
+    Over,
+}
+
+impl Followed {
+    const fn is_page(&self) -> bool {
+        self.entry.alert.is_some()
+    }
+
+    /// Handles the message being acknowledged, resolved or deleted.
+    fn end(&mut self, now: Time) {
+        if self.stage == Stage::Waiting {
+            self.stage = if self.is_page() { Stage::Counting } else { Stage::Over };
+            self.check_at = now;
+        }
+    }
+
+    fn end_unless_awaited(&mut self, session: &Session) {
+        if !self.entry.awaits_acknowledgement_by(session.me()) {
+            self.end(session.now());
+        }
+    }
+
+    /// Sends the request that the current stage calls for, unless the last one is unanswered.
+    fn check(&self, session: &mut Session) {
+        let message = self.message;
+        let is_waiting = self.stage == Stage::Waiting;
+        let check = if is_waiting {
+            PagingCheck::Message(message)
+        } else {
+            PagingCheck::OtherAlerts(message)
+        };
+        let purpose = RequestPurpose::PagingCheck(check);
+        if session.pending().any(|(_, pending)| *pending == purpose) {
+            return;
+        }
+
+        if is_waiting {
+            let request = ReadMessages::new(message.room, Selection::These(vec![message.into()]));
+            session.request_feature(NO_CONVERSATION, purpose, &request);
+        } else {
+            session.request_feature(NO_CONVERSATION, purpose, &GetPaging::default());
+        }
+    }
+}
+
+impl NotifiedMessages {
+    /// Starts to follow the message of an urgent notification. A page replaces the earlier page of
+    /// its webhook.
+    pub(crate) fn follow(&mut self, line: &Line, conv: ConversationId, now: Time) {
+        let Some(message) = line.identity() else { return };
+        let Some(entry) = entry_text::entry(EntryId::default(), line, None) else { return };
+
+        self.followed.retain(|earlier| {
+            let is_same_webhook = earlier.is_page() && earlier.message.account == message.account;
+            earlier.message != message && !is_same_webhook
+        });
+        self.followed.push(Followed {
+            message,
+            conv,
+            entry,
+            stage: Stage::Waiting,
+            notified_at: now,
+            check_at: now + FRESH_INTERVAL,
+        });
+
+        let excess = self.followed.len().saturating_sub(FOLLOWED_MAX);
+        self.followed.drain(..excess);
+    }
+
+    /// Whether a page from this conversation still stands for an open alert.
+    pub(crate) fn has_page_from(&self, conv: ConversationId) -> bool {
+        self.unfinished().any(|followed| followed.conv == conv && followed.is_page())
+    }
+
+    fn unfinished(&self) -> impl Iterator<Item = &Followed> {
+        self.followed.iter().filter(|followed| followed.stage != Stage::Over)
+    }
+
+    fn get_mut(&mut self, message: Identity) -> Option<&mut Followed> {
+        self.followed.iter_mut().find(|followed| followed.message == message)
+    }
+
+    pub(super) fn deadline(&self) -> Option<Time> {
+        self.unfinished().map(|followed| followed.check_at).min()
+    }
+
+    /// Sends the checks that are due.
+    pub(super) fn advance(&mut self, session: &mut Session) {
+        let now = session.now();
+        for followed in &mut self.followed {
+            if followed.stage == Stage::Over || now < followed.check_at {
+                continue;
+            }
+
+            let age = now.since(followed.notified_at);
+            followed.check_at = now + if age < FRESH_FOR { FRESH_INTERVAL } else { LATE_INTERVAL };
+            if age >= AGE_MAX {
+                followed.stage = Stage::Over;
+            } else if session.server_minor().is_some() {
+                followed.check(session);
+            }
+        }
+    }
+
+    /// Applies an update if it reports a change to one of the messages.
+    pub(crate) fn on_update(&mut self, update: &RawUpdate, session: &Session) {
+        if self.deadline().is_none() {
+            return;
+        }
+        let Some(MessageUpdate { message, annotations, .. }) = MessageUpdate::read(update) else {
+            return;
+        };
+        let Some(followed) = self.get_mut(message) else { return };
+
+        if annotations.is_deleted {
+            followed.end(session.now());
+        } else {
+            _ = followed.entry.annotate(&annotations);
+            followed.end_unless_awaited(session);
+        }
+    }
+
+    /// Handles the response to [`PagingCheck::Message`].
+    pub(crate) fn on_read(&mut self, message: Identity, page: &Page, session: &Session) {
+        let Some(followed) = self.get_mut(message) else { return };
+        let line = page.lines.first();
+        let entry = line.and_then(|line| entry_text::entry(EntryId::default(), line, None));
+
+        // After a failover, the server may still lack the message or its latest edit.
+        if let Some(mut entry) = entry {
+            entry.keep_later_edit(&followed.entry);
+            followed.entry = entry;
+            followed.end_unless_awaited(session);
+        } else if page.complete {
+            followed.end(session.now());
+        }
+    }
+
+    /// The room and the group of the page that showed this alert, if its other alerts are to be
+    /// counted.
+    pub(crate) fn page_to_count(&self, message: Identity) -> Option<(ConversationId, String)> {
+        let followed = self.unfinished().find(|followed| followed.message == message)?;
+        let alert = followed.entry.alert.as_ref()?;
+        (followed.stage != Stage::Waiting).then(|| (followed.conv, alert.group.clone()))
+    }
+
+    /// Records how many open alerts a page still stands for.
+    pub(crate) fn on_counted(&mut self, message: Identity, count: u32) {
+        if let Some(followed) = self.get_mut(message) {
+            followed.stage = if count == 0 { Stage::Over } else { Stage::OthersOpen(count) };
+        }
+    }
+
+    /// Handles a failed check. A lasting refusal means that the user can't read the room any more.
+    pub(crate) fn on_failed(&mut self, message: Identity, failure: &Failure) {
+        let is_lasting = failure.is_certain() && !is_temporary(failure);
+        if is_lasting && let Some(followed) = self.get_mut(message) {
+            followed.stage = Stage::Over;
+        }
+    }
+
+    pub(super) fn render(&self) -> Vec<NotifiedMessage> {
+        let render = |followed: &Followed| NotifiedMessage {
+            link: link::format(followed.message),
+            conversation: followed.conv,
+            // Until the other alerts are counted, the notification must stay.
+            is_waiting: matches!(followed.stage, Stage::Waiting | Stage::Counting),
+            other_alerts: if let Stage::OthersOpen(count) = followed.stage { count } else { 0 },
+        };
+        self.followed.iter().map(render).collect()
+    }
+}

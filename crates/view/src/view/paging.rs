@@ -1,0 +1,141 @@
+//! Connects [`Paging`](crate::paging::Paging) to the rest of the view: subscribes to pages, sends
+//! the checks that warn about a change, and routes the responses to all background checks.
+
+use chatty_protocol::client::{Answer, Failure};
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::features::room::paging::{GetPaging, WATCH_PAGES_SINCE, WatchPages};
+
+use super::View;
+use crate::commands::grammar::ParsedInput;
+use crate::commands::moderation::ModerationCommand;
+use crate::conversations::timeline::RawEntry;
+use crate::model::{ConversationId, EntryKind};
+use crate::paging::warnings;
+use crate::requests::RequestPurpose;
+use crate::requests::account::AccountCommand;
+use crate::requests::paging::{Departure, DepartureKind, PagingCheck};
+use crate::session::NO_CONVERSATION;
+use crate::tr;
+
+impl View {
+    /// Subscribes to the user's pages on the current server, unless they come with Activity.
+    pub(super) fn watch_pages(&mut self) {
+        let is_supported = self.session.server_minor() >= Some(WATCH_PAGES_SINCE);
+        if self.wants_pages && is_supported && !self.session.has_activity() {
+            let purpose = RequestPurpose::PagingCheck(PagingCheck::Subscription);
+            self.session.request_feature(NO_CONVERSATION, purpose, &WatchPages::default());
+        }
+    }
+
+    /// Sends the background requests about paging that are due.
+    pub(super) fn advance_paging(&mut self) {
+        let in_sight = self.conversation_in_sight().and_then(|conv| self.conversations.get(&conv));
+        let shows_open_alert = in_sight.is_some_and(|conversation| {
+            self.attention.screen.entries(conversation).any(RawEntry::is_open_alert)
+        });
+        self.paging.advance(shows_open_alert, &mut self.session);
+    }
+
+    /// Has the user warned if a command that is about to run in `conv` affects paging.
+    pub(super) fn warn_about_paging(&mut self, conv: ConversationId, command: &ParsedInput) {
+        match command {
+            ParsedInput::Kick(nick, _)
+            | ParsedInput::Moderation(ModerationCommand::Ban(nick, ..)) => {
+                self.check_departure_from(conv, nick, DepartureKind::Removal);
+            }
+            ParsedInput::Moderation(ModerationCommand::Quiet(nick, Switch::On)) => {
+                self.check_departure_from(conv, nick, DepartureKind::ReadOnly);
+            }
+            ParsedInput::Suspend(nick, _) => self.check_removal_from_chat(nick.clone()),
+            ParsedInput::Account(AccountCommand::Delete(deletion)) => {
+                let nick = deletion.nick.as_deref().unwrap_or(self.session.my_name()).to_owned();
+                self.check_removal_from_chat(nick);
+            }
+            _ => {}
+        }
+    }
+
+    /// Has the user warned if they are on call in a room that they are about to leave.
+    pub(super) fn warn_before_leaving(&mut self, conv: ConversationId) {
+        let nick = self.session.my_name().to_owned();
+        self.check_departure_from(conv, &nick, DepartureKind::Leaving);
+    }
+
+    fn check_departure_from(&mut self, conv: ConversationId, nick: &str, kind: DepartureKind) {
+        if let ConversationId::Room(_) = conv
+            && let Some(conversation) = self.conversations.get(&conv)
+        {
+            let room = Some(conversation.name.clone());
+            self.check_departure(Departure { nick: nick.to_owned(), room, kind });
+        }
+    }
+
+    fn check_removal_from_chat(&mut self, nick: String) {
+        self.check_departure(Departure { nick, room: None, kind: DepartureKind::Removal });
+    }
+
+    /// Asks who is on call. This must precede the request for the change itself, after which the
+    /// user may no longer be allowed to know.
+    fn check_departure(&mut self, departure: Departure) {
+        // Paging needs a user group. External members are not sent the groups' names.
+        let may_page = !self.user_groups.names.is_empty() || self.session.external.is_some();
+        if may_page && !self.session.is_offline() {
+            let purpose = RequestPurpose::PagingCheck(PagingCheck::Dependence(departure));
+            self.session.request_feature(NO_CONVERSATION, purpose, &GetPaging::default());
+        }
+    }
+
+    /// Handles the response to a check. The settings that it has requested are stored by now.
+    pub(super) fn on_paging_checked(&mut self, check: &PagingCheck, answer: &Answer) {
+        match check {
+            PagingCheck::Subscription => {}
+            PagingCheck::Message(message) => {
+                if let Answer::Page(page) = answer {
+                    self.paging.notified.on_read(*message, page, &self.session);
+                }
+            }
+            PagingCheck::OtherAlerts(message) => self.count_other_alerts(*message),
+            PagingCheck::Dependence(departure) => {
+                let found =
+                    warnings::about(departure, self.paging.webhooks(), self.session.my_name());
+                if !found.is_empty() {
+                    self.report_failure(found.join(" "));
+                }
+            }
+        }
+    }
+
+    pub(super) fn on_paging_check_failed(&mut self, check: &PagingCheck, failure: &Failure) {
+        match check {
+            PagingCheck::Subscription if *failure == Failure::TimedOut => self.watch_pages(),
+            PagingCheck::Message(message) | PagingCheck::OtherAlerts(message) => {
+                self.paging.notified.on_failed(*message, failure);
+            }
+            PagingCheck::Subscription | PagingCheck::Dependence(_) => {}
+        }
+    }
+
+    /// Ends the page that showed this alert, unless it still stands for others.
+    fn count_other_alerts(&mut self, message: Identity) {
+        let Some((conv, group)) = self.paging.notified.page_to_count(message) else { return };
+        let Some(room) = self.conversations.get(&conv).map(|room| room.name.clone()) else {
+            // The user has left the room.
+            return self.paging.notified.on_counted(message, 0);
+        };
+
+        let count = self.paging.open_alerts(&room, &group);
+        self.paging.notified.on_counted(message, count);
+
+        // A terminal shows a page from another room as a line, which can't be taken back.
+        let shows_pages_as_lines = !self.prompts.is_wanted;
+        if count == 0 && shows_pages_as_lines && self.conversations.active_id() != Some(conv) {
+            let text = tr!(
+                "view-page-over",
+                "The alert that paged you in {room} is no longer open.",
+                room
+            );
+            self.show_in_active(EntryKind::Info, text);
+        }
+    }
+}
