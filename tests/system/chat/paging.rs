@@ -200,6 +200,34 @@ fn terminal_counts_as_reachable_and_acknowledges_a_storm_that_it_has_not_loaded(
 }
 
 #[test]
+fn plain_mode_is_paged_and_acknowledges() {
+    let team = Team::new(1);
+    let plain = Terminal::run(&team.bob.command(&["--plain"]));
+    plain.wait_for_text("Now in #");
+    plain.send("/join deck");
+    plain.wait_for_text("Now in #deck.");
+
+    let report = |status| {
+        let body = payload(status, "2020-01-01T00:00:00Z", ["db1".to_owned()]);
+        assert_eq!(team.post(0, &body).status, 200);
+    };
+    report("firing");
+    plain.wait_for_text("Page in #alerts from monitor");
+    plain.wait_for_text("type /join #alerts and then /ack");
+    plain.wait_for_bell();
+
+    plain.send("/join #alerts");
+    plain.wait_for_text("🔥");
+    plain.send("/ack");
+    team.wait_for_states(&["acknowledged"]);
+    report("resolved");
+    plain.wait_for_text("Resolved: @channel");
+
+    plain.send("/leave");
+    plain.wait_for_text("You are on call in alerts.");
+}
+
+#[test]
 fn external_member_on_call_sees_only_their_own_reach() {
     let team = Team::new(1);
     super::external::set_guests(&team.cluster, "no").unwrap();

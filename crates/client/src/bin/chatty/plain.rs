@@ -181,10 +181,8 @@ impl Session {
                         return Ok(reason);
                     }
                     update => {
-                        if let Update::Notification(notification) = update
-                            && self.notifications.len() < NOTIFICATIONS_MAX
-                        {
-                            self.notifications.push(notification);
+                        if let Update::Notification(notification) = update {
+                            self.queue_notification(notification);
                         }
                         // This suggests `/register` to a guest, at most once.
                         self.view.offer_password();
@@ -200,6 +198,16 @@ impl Session {
                 self.quit_deadline = None;
                 self.view.act(Action::Quit);
             }
+        }
+    }
+
+    /// Keeps a notification until it is printed. If there are too many, a page replaces the oldest.
+    fn queue_notification(&mut self, notification: Notification) {
+        if self.notifications.len() < NOTIFICATIONS_MAX {
+            self.notifications.push(notification);
+        } else if notification.is_urgent {
+            self.notifications.remove(0);
+            self.notifications.push(notification);
         }
     }
 

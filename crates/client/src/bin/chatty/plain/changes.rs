@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use chatty_client::sanitize::one_line;
-use chatty_view::{Author, FileStatus, FileSummary, ReactionSummary, TimelineEntry};
+use chatty_view::{AlertState, Author, FileStatus, FileSummary, ReactionSummary, TimelineEntry};
 
 use super::details;
 use crate::output::clock::format_time;
@@ -82,6 +82,17 @@ fn describe_changes(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<St
 
     if new.is_edited && old.plain_text() != new.plain_text() {
         lines.push(format!("{} edited a message: {text}", author_label(new)));
+    }
+
+    // An alert's new state doesn't count as an edit. An acknowledgement is reported as a reaction.
+    if let Some(old_alert) = &old.alert
+        && let Some(new_alert) = &new.alert
+    {
+        let is_resolved = new_alert.state == AlertState::Resolved;
+        if is_resolved != (old_alert.state == AlertState::Resolved) {
+            let state = if is_resolved { "Resolved" } else { "Firing again" };
+            lines.push(format!("{state}: {}", new_alert.title));
+        }
     }
 
     if let Some(old_file) = &old.file

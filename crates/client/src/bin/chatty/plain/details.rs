@@ -80,7 +80,7 @@ fn urgency_note(entry: &TimelineEntry, urgency: &Urgency) -> String {
     let is_alert = entry.alert.is_some();
     let kind = if is_alert { "alert" } else { "urgent" };
     if urgency.needs_my_acknowledgement {
-        format!("{kind}; type /react white_check_mark to acknowledge it")
+        format!("{kind}; type /ack to acknowledge it")
     } else if is_alert && !urgency.acknowledged.is_empty() {
         format!("alert, acknowledged by {}", names(&urgency.acknowledged))
     } else if !is_alert && !urgency.waiting.is_empty() {

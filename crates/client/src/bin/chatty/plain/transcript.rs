@@ -314,7 +314,7 @@ impl Transcript {
 
     /// Adds the lines for the conversations that are not active. Messages that notify the user,
     /// such as mentions and direct messages, appear in full. Other unread messages are announced
-    /// once per conversation, until the conversation has been read.
+    /// once per conversation, until the conversation has been read. A page always gets a line.
     fn report_other_conversations(
         &mut self,
         snapshot: &Snapshot,
@@ -322,11 +322,25 @@ impl Transcript {
         lines: &mut Vec<String>,
     ) {
         let active = snapshot.active.as_ref().map(|active| active.id);
-        for Notification { conversation, name, author, text, .. } in notifications {
-            if Some(*conversation) != active {
-                let location = label(*conversation, name);
-                let author = self.paint.nick(author);
-                lines.push(format!("In {location}, {author}: {}", one_line(text)));
+        for Notification { conversation, name, author, text, is_urgent, .. } in notifications {
+            let is_active = Some(*conversation) == active;
+            let location = label(*conversation, name);
+            let author = self.paint.nick(author);
+            let text = one_line(text);
+
+            // Without Activity, only pages are urgent.
+            if *is_urgent {
+                let join =
+                    if is_active { String::new() } else { format!("/join {location} and then ") };
+                lines.push(format!("Page in {location} from {author}: {text}"));
+                lines.push(format!(
+                    "To acknowledge it, type {join}/ack, or /ack all for every alert."
+                ));
+            } else if !is_active {
+                lines.push(format!("In {location}, {author}: {text}"));
+            }
+
+            if !is_active {
                 self.conversations.entry(*conversation).or_default().is_unread_announced = true;
             }
         }
@@ -468,6 +482,24 @@ mod tests {
         let after = snapshot(&[(2, "late\n\x1b[2J", DeliveryState::Replicated), first]);
         assert_eq!(update(&mut transcript, &after), ["late ⏎ \u{fffd}[2J"]);
         assert_eq!(update(&mut transcript, &after), [""; 0]);
+    }
+
+    #[test]
+    fn a_page_rings_and_says_how_to_acknowledge_it_even_in_the_active_room() {
+        let mut transcript = Transcript::new(Paint::None);
+        let tea = snapshot(&[]);
+        update(&mut transcript, &tea);
+
+        let mut page = Notification::default();
+        page.name = "tea".into();
+        page.author = "monitor".into();
+        page.text = "Firing: disk".into();
+        page.is_urgent = true;
+        let expected = [
+            "Page in #tea from monitor: Firing: disk",
+            "To acknowledge it, type /ack, or /ack all for every alert.\x07",
+        ];
+        assert_eq!(transcript.update(&tea, &[page], None), expected);
     }
 
     #[test]
