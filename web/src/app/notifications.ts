@@ -109,12 +109,15 @@ export function notify(message: NamedNotification, go: (action: Action) => void)
   }
 }
 
-/** Removes the notifications of a conversation that the user is looking at. */
-export function clearNotifications(conversationId: ConversationId): void {
+/** Removes the notifications of a conversation, or only the urgent ones. */
+export function clearNotifications(conversationId: ConversationId, which: "all" | "urgent" = "all"): void {
   if (!isNotifyingEnabled() || !("serviceWorker" in navigator)) return;
+  const key = conversationKey(conversationId);
+  // Only an urgent notification has more in its tag than the conversation.
+  const isCleared = (tag: string) => conversation_of(tag) === key && (which === "all" || tag !== key);
   void navigator.serviceWorker.ready
     .then((worker) => worker.getNotifications())
-    .then((shown) => shown.filter(({ tag }) => conversation_of(tag) === conversationKey(conversationId)))
+    .then((shown) => shown.filter(({ tag }) => isCleared(tag)))
     .then((shown) => shown.forEach((notification) => notification.close()));
 }
 

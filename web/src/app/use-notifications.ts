@@ -6,6 +6,7 @@ import type { Action, ChatNotification, Snapshot } from "../types";
 import type { ChatSession } from "./chat-session";
 import { threadEntries } from "./messages/message-actions";
 import { clearNotifications, isNotifyingEnabled, notify, shouldOfferNotifications } from "./notifications";
+import { currentBanner, settledConversations } from "./paging/outdated";
 import { withFullNames } from "./people/notification-names";
 import { syncPush } from "./push";
 import { parseRoute } from "./routing/route";
@@ -20,7 +21,7 @@ const ALERT_MS = 6000;
 
 /**
  * `go` closes any dialog and performs an action. Returns whether to offer enabling notifications, and the latest urgent
- * message until the user acknowledges or hides it.
+ * message until it no longer waits for an acknowledgement, or the user hides it.
  */
 export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (action: Action) => void) {
   const { push, active, activity } = snapshot;
@@ -74,17 +75,25 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
     session.act({ attention: { set_time_zone: [zone, offsetsOf(zone, Date.now())] } });
   }, [session, activity === null, push.account]);
 
+  // A page is left to the view, because it also stands for alerts that aren't loaded.
   const isAcknowledged =
     urgent !== null &&
     active !== null &&
     [...active.entries, ...threadEntries(active)].some(
-      ({ link, urgency }) => link === urgent.link && urgency?.needs_my_acknowledgement === false,
+      (entry) =>
+        entry.link === urgent.link && !entry.alert && entry.urgency?.needs_my_acknowledgement === false,
     );
   useEffect(() => {
     if (!isAcknowledged) return;
     setUrgent(null);
     clearNotifications(urgent.conversation);
   }, [isAcknowledged]);
+
+  const { notified } = snapshot.paging;
+  const settled = settledConversations(notified);
+  useEffect(() => {
+    for (const conversation of settled) clearNotifications(conversation, "urgent");
+  }, [JSON.stringify(settled)]);
 
   useEffect(() => {
     const clear = () => active && document.hasFocus() && clearNotifications(active.id);
@@ -105,7 +114,7 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
   return {
     hasOffer: hasReason && shouldOfferNotifications(),
     alert,
-    urgent,
+    urgent: currentBanner(urgent, notified),
     hideUrgent: () => setUrgent(null),
   };
 }

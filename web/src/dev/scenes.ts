@@ -103,6 +103,7 @@ function initialState(): State {
     paging: {
       webhooks: [],
       fallbacks: [],
+      notified: [],
       ntfy: { host: null, shows_text: false, has_ended: false },
       status: "idle",
     },

@@ -10,6 +10,7 @@ import { Field } from "../components/request-form";
 import { DeleteAccount } from "../dialogs/delete-account";
 import { Conversion, EndDate } from "../external/external-admin";
 import { useNavigation } from "../navigation";
+import { PagingWarning } from "../paging/warning";
 import { ResetButton } from "./reset-button";
 
 interface Props {
@@ -85,6 +86,7 @@ function Suspension({ session, user: { account, nick, is_suspended } }: Props): 
       onConfirm={send({ suspend: [account, reason.trim()] })}
     >
       {t("admin-suspend-effect")}
+      <PagingWarning nick={nick} />
       <span class="admin-reason">
         <Field name={t("admin-suspend-reason")} value={reason} set={setReason} />
       </span>

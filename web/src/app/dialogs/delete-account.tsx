@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { Confirm } from "../components/confirm";
+import { PagingWarning } from "../paging/warning";
 import type { ChatSession } from "../chat-session";
 
 interface Props {
@@ -41,6 +42,7 @@ export function DeleteAccount({ session, user, onSent }: Props) {
           onClose={() => setAsking(false)}
         >
           {user ? t("deletion-effect") : t("deletion-own-effect")} {t("deletion-you-cant-undo-this")}
+          <PagingWarning nick={user?.nick} />
           <label class="check">
             <input
               type="checkbox"

@@ -5,6 +5,7 @@ import { t } from "../../i18n";
 import type { ExternalTerms, ManagedUser } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { ConfirmButton } from "../components/confirm";
+import { PagingWarning } from "../paging/warning";
 import { dayNumber } from "../util/time-format";
 
 interface Props {
@@ -23,6 +24,7 @@ export function Conversion({ session, user: { account, nick, external } }: Props
       onConfirm={convert}
     >
       {external ? t("external-make-full-effect") : t("external-make-effect")}
+      {!external && <PagingWarning nick={nick} />}
     </ConfirmButton>
   );
 }

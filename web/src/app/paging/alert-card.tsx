@@ -71,7 +71,9 @@ function Paging({ alert, now }: { alert: AlertCard; now: number }): ComponentChi
     return (
       <p>
         {tx("alert-paging-both", { group, fallback: groupOf(escalation[0]) })}
-        <small>{t("alert-no-answer")}</small>
+        <small>
+          {alert.is_group_unreachable ? tx("alert-group-unreachable", { group }) : t("alert-no-answer")}
+        </small>
       </p>
     );
   return (

@@ -7,6 +7,7 @@ import type { Member, Request } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { More } from "../components/card";
 import { ConfirmButton } from "../components/confirm";
+import { PagingWarning } from "../paging/warning";
 import { usePeople } from "./use-people";
 
 const DAY_MS = 86_400_000;
@@ -27,6 +28,9 @@ export function Moderation({ session, room, roomName, member, canAppoint, handle
   const name = usePeople().name(member);
   useEffect(() => session.act({ account: { load_read_only: { room, account } } }), [session, room, account]);
   const known = session.accountState().read_only;
+  // `roomName` is the title that the user sees, which can differ from the name that a webhook has.
+  const activeName = session.show({ count: 0, last: null }).active?.name;
+  const pagingWarning = <PagingWarning nick={nick} room={activeName} />;
   return (
     <More name={t("people-moderate", { room: roomName })}>
       {canAppoint && (
@@ -46,6 +50,7 @@ export function Moderation({ session, room, roomName, member, canAppoint, handle
         onConfirm={handlerFor({ kick: { nick, reason: "" } })}
       >
         {t("people-kick-effect")}
+        {pagingWarning}
       </ConfirmButton>
       <ConfirmButton
         title={t("people-ban-day-question", { name })}
@@ -53,6 +58,7 @@ export function Moderation({ session, room, roomName, member, canAppoint, handle
         onConfirm={handlerFor({ ban: { nick, duration_ms: DAY_MS, reason: "" } })}
       >
         {t("people-ban-day-effect")}
+        {pagingWarning}
       </ConfirmButton>
       <ConfirmButton
         title={t("people-ban-question", { name })}
@@ -60,6 +66,7 @@ export function Moderation({ session, room, roomName, member, canAppoint, handle
         onConfirm={handlerFor({ ban: { nick, duration_ms: 0, reason: "" } })}
       >
         {t("people-ban-effect")}
+        {pagingWarning}
       </ConfirmButton>
     </More>
   );

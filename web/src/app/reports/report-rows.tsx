@@ -9,6 +9,7 @@ import { useDownload } from "../files/downloads";
 import { FileIcon, FileName } from "../files/file-parts";
 import { useFiles } from "../files/files";
 import { useNavigation } from "../navigation";
+import { PagingWarning } from "../paging/warning";
 import { usePeople } from "../people/use-people";
 import { useAfterRender } from "../util/hooks";
 import { formatDateTime, formatIso, formatTimeOrDay } from "../util/time-format";
@@ -109,6 +110,7 @@ function ReportRow({ item, now }: { item: ReportedMessage; now: number }): JSX.E
             onConfirm={handle({ kick: link })}
           >
             {t("report-kick-effect")}
+            {room !== null && <PagingWarning nick={item.author.nick} room={room} />}
           </ConfirmButton>
         )}
         {item.can_suspend && (
@@ -119,6 +121,7 @@ function ReportRow({ item, now }: { item: ReportedMessage; now: number }): JSX.E
             onConfirm={handle({ suspend: link })}
           >
             {t("admin-suspend-effect")}
+            <PagingWarning nick={item.author.nick} />
           </ConfirmButton>
         )}
         <ConfirmButton

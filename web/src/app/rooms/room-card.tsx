@@ -5,6 +5,7 @@ import { t } from "../../i18n";
 import type { Action, ActiveConversation, Snapshot } from "../../types";
 import { Switch, closeAndSend } from "../components/card";
 import { ConfirmButton } from "../components/confirm";
+import { PagingWarning } from "../paging/warning";
 import { store } from "../people/store";
 import { linkTo } from "../util/links";
 import { Dialog } from "../components/dialog";
@@ -89,6 +90,7 @@ export function RoomCard({ conversation, snapshot, beside, onClose }: Props & { 
               : conversation.members.total === 1
                 ? t("shell-leave-last")
                 : t("shell-leave-private")}
+            <PagingWarning room={conversation.name} isLeaving />
           </ConfirmButton>
         ) : (
           <button class="warning" onClick={leave}>

@@ -1,0 +1,28 @@
+// Applies to urgent notifications what has become of their messages.
+
+import { t } from "../../i18n";
+import type { ChatNotification, ConversationId, NotifiedMessage } from "../../types";
+import { deepEqual } from "../util/deep-equal";
+
+const isOver = (message: NotifiedMessage): boolean => !message.is_waiting && message.other_alerts === 0;
+
+/** What the banner should say now, or null if nothing waits any more. */
+export function currentBanner(
+  urgent: ChatNotification | null,
+  notified: NotifiedMessage[],
+): ChatNotification | null {
+  const message = notified.find(({ link }) => link === urgent?.link);
+  if (!urgent || !message || message.is_waiting) return urgent;
+  if (isOver(message)) return null;
+
+  // The page's own alert has ended, but the page stands for the others too.
+  return { ...urgent, text: t("paging-open-alerts", { count: message.other_alerts }) };
+}
+
+/** The conversations whose urgent notifications are all over. */
+export function settledConversations(notified: NotifiedMessage[]): ConversationId[] {
+  const unfinished = notified.filter((message) => !isOver(message));
+  return notified
+    .map(({ conversation }) => conversation)
+    .filter((id) => !unfinished.some(({ conversation }) => deepEqual(conversation, id)));
+}

@@ -1,0 +1,51 @@
+// The banner of a page, and the warnings that paging depends on a user.
+
+import { expect, test } from "vitest";
+import type { PagingWebhook } from "../../types";
+import { button, sent, site, update } from "./helpers";
+
+const chatty = await site();
+
+const WEBHOOK: PagingWebhook = {
+  id: "0123456789ab",
+  name: "monitor",
+  creator: "cook",
+  room: "deck",
+  group: "crew",
+  fallback: null,
+  members: [{ nick: "cook", reach: "ntfy" }],
+  fallback_members: [],
+  open_alerts: 0,
+  problem: null,
+};
+
+test("the banner of a page from another room ends with the last of its alerts", async () => {
+  const page = await chatty.open();
+  const message = { link: "message/alert", conversation: { room: "room-watch-plan" } };
+  await page.evaluate(({ link, conversation }) => {
+    window.stub.notify(conversation, { link, text: "Firing: disk", is_urgent: true });
+  }, message);
+  const banner = page.locator(".urgent-banner");
+  await banner.getByText("Firing: disk").waitFor();
+
+  await update(page, { paging: { notified: [{ ...message, is_waiting: false, other_alerts: 2 }] } });
+  await banner.getByText("Open alerts").waitFor();
+  await update(page, { paging: { notified: [{ ...message, is_waiting: false, other_alerts: 0 }] } });
+  await banner.waitFor({ state: "detached" });
+  expect(await page.getByText("Firing: disk").count()).toBe(0);
+});
+
+test.each(["Suspend", "Delete account"])("%s warns that paging depends on the user", async (action) => {
+  const page = await chatty.open("/?scene=owner");
+  await update(page, { user_groups: { names: [["crew", 1]] } });
+  await page.getByRole("button", { name: "profile and settings" }).click();
+  await button(page, "Administration").click();
+  await page.locator("summary", { hasText: "cook" }).click();
+  await button(page, `${action}…`).click();
+
+  await sent(page, { paging: "load" });
+  await update(page, { paging: { webhooks: [WEBHOOK] } });
+  const question = page.getByRole("alertdialog");
+  await question.getByText("is on call in").waitFor();
+  await question.getByText("created the webhook").waitFor();
+});
