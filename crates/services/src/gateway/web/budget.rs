@@ -142,38 +142,23 @@ pub(super) struct Split<'a> {
     /// The object, in which that array is empty.
     pub(super) rest: String,
     pub(super) items: Vec<&'a str>,
+    /// Whether the array's end was reached. Otherwise, what follows `items` is missing from `rest`.
+    pub(super) is_complete: bool,
 }
 
-/// Cuts the items out of the array at an object's `key`. Returns `None` if there is no such array.
-/// The text up to the array's end can have `values_max` values. An item counts for at most
-/// [`VALUES_MAX`], because a larger one is never parsed whole.
-pub(super) fn split<'a>(
-    json: &'a str,
-    key: &str,
-    values_max: usize,
-) -> Result<Option<Split<'a>>, Excess> {
+/// Cuts up to `items_max` items out of the array at an object's `key`. Returns `None` if there is no
+/// such array. The items need not be well-formed.
+pub(super) fn split<'a>(json: &'a str, key: &str, items_max: usize) -> Option<Split<'a>> {
     let quoted_key = format!("\"{key}\"");
     let follows_key = |offset: usize| {
         let before = json[..offset].trim_end().strip_suffix(':');
         before.is_some_and(|before| before.trim_end().ends_with(&quoted_key))
     };
 
-    let mut values = 0;
-    let mut item_values = 0;
     let mut array_start = None;
     let mut item_start = 0;
     let mut items = Vec::new();
     for Mark { offset, byte, depth } in marks(json.as_bytes()) {
-        let new_values = usize::from(!matches!(byte, b']' | b'}'));
-        let is_in_item = array_start.is_some() && depth > 2;
-        item_values = if is_in_item { item_values + new_values } else { 0 };
-        if item_values < VALUES_MAX {
-            values += new_values;
-        }
-        if values > values_max {
-            return Err(Excess::Values(values_max));
-        }
-
         match (array_start, byte, depth) {
             (None, b'[', 2) if follows_key(offset) => {
                 item_start = offset + 1;
@@ -182,6 +167,9 @@ pub(super) fn split<'a>(
             (Some(_), b',', 2) => {
                 items.push(json[item_start..offset].trim());
                 item_start = offset + 1;
+                if items.len() == items_max {
+                    break;
+                }
             }
             (Some(start), b']', 2) => {
                 items.push(json[item_start..offset].trim());
@@ -189,12 +177,14 @@ pub(super) fn split<'a>(
                     items.clear();
                 }
                 let rest = [&json[..start], &json[offset..]].concat();
-                return Ok(Some(Split { rest, items }));
+                return Some(Split { rest, items, is_complete: true });
             }
             _ => {}
         }
     }
-    Ok(None)
+
+    let rest = [&json[..array_start?], "]}"].concat();
+    Some(Split { rest, items, is_complete: false })
 }
 
 /// The keys of a JSON object, each with the unparsed text of its value. Skips what is malformed.
@@ -236,10 +226,14 @@ mod tests {
     #[test]
     fn only_the_outermost_array_of_a_key_is_split() {
         let json = r#"{"a":{"k":[1]},"k" : [ {"b":[2,3]}, "],é" ],"z":4}"#;
-        let Split { rest, items } = split(json, "k", 100).unwrap().unwrap();
+        let Split { rest, items, is_complete } = split(json, "k", 2).unwrap();
+        assert!(is_complete);
         assert_eq!(rest, r#"{"a":{"k":[1]},"k" : [],"z":4}"#);
         assert_eq!(items, [r#"{"b":[2,3]}"#, r#""],é""#]);
-        assert!(split(json, "b", 100).unwrap().is_none());
-        assert_eq!(split(json, "k", 5).err(), Some(Excess::Values(5)));
+        assert!(split(json, "b", 100).is_none());
+
+        let Split { rest, items, is_complete } = split(json, "k", 1).unwrap();
+        assert_eq!(rest, r#"{"a":{"k":[1]},"k" : []}"#);
+        assert_eq!((items.len(), is_complete), (1, false));
     }
 }

@@ -13,14 +13,16 @@
 //!
 //! - `payload`: turning a request's body into a message
 //! - `alerts`: turning it into alerts
+//! - `paging`: posting those alerts
 
 mod alerts;
+mod paging;
 mod payload;
 
 use std::time::Duration;
 
 use chatty_core::chat::features::FeatureUpdate as _;
-use chatty_core::chat::features::room::paging::{PostAlerts, WebhookPages};
+use chatty_core::chat::features::room::paging::WebhookPages;
 use chatty_core::chat::features::room::webhooks::{
     PATH_PREFIX, PostUrgentWebhook, PostWebhook, RetryIds,
 };
@@ -29,31 +31,31 @@ use chatty_core::session::{self, ErrorReason, Item, Plain};
 use chatty_core::types::secret::Secret;
 use chatty_core::types::secret_link::SECRET_BYTES_MAX;
 use chatty_runtime::gateway::local::{LocalSession, Rejection};
-use chatty_runtime::system::random;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use hyper::body::{Body as _, Bytes, Incoming};
 use hyper::header::{ALLOW, CONNECTION, RETRY_AFTER};
 use hyper::http::request::Parts;
 use hyper::{HeaderMap, Method, Request, StatusCode};
-use tokio::time::timeout;
+use tokio::sync::oneshot;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::assets::{HttpResponse, plain_text, response, set_header};
 use super::budget::{Budget, Excess};
 use super::idempotency::IdempotencyKey;
 use super::route_table::{Admitted, Blocked};
-use super::workers::Share;
 use super::{Caller, WebGateway, origin};
+use paging::PagingRequest;
 use payload::Message;
 
 /// What the paths of webhooks start with.
 pub(super) const PREFIX: &str = PATH_PREFIX;
+/// What clients of PagerDuty's Events API add to the URL that they are given.
+const EVENTS_SUFFIX: &str = "/v2/enqueue";
 /// The largest body for an ordinary webhook, in bytes.
 const BODY_BYTES_MAX: usize = 256 << 10;
-/// The largest body for a paging webhook, in bytes.
-const ALERTS_BYTES_MAX: usize = 4 << 20;
 /// The time for receiving a body. The core ends an unattached session after 10 idle seconds.
 const BODY_LIMIT: Duration = Duration::from_secs(8);
-/// The time for a whole request.
+/// The time for a whole request, or for each stage of one to a paging webhook.
 const REQUEST_LIMIT: Duration = Duration::from_secs(15);
 /// How much of a refused request's body is read and discarded.
 const DISCARD_BYTES_MAX: usize = 16 << 20;
@@ -88,11 +90,13 @@ struct HookError {
     /// How long the sender should wait before it retries. It only matters with the statuses 429 and
     /// 503, where it is rounded up to at least a second.
     retry_ms: u32,
+    /// Whether the body exceeds a [`Budget`]. The status is then that of any invalid body.
+    is_over_budget: bool,
 }
 
 impl HookError {
     fn new(status: StatusCode, code: &'static str, reason: impl Into<String>) -> Self {
-        Self { status, code, reason: reason.into(), retry_ms: 0 }
+        Self { status, code, reason: reason.into(), retry_ms: 0, is_over_budget: false }
     }
 
     fn into_response(self) -> HttpResponse {
@@ -127,13 +131,13 @@ impl From<Rejection> for HookError {
             ErrorReason::Busy => (StatusCode::TOO_MANY_REQUESTS, "rate_limited"),
             _ => (StatusCode::SERVICE_UNAVAILABLE, "service_unavailable"),
         };
-        Self { status, code, reason, retry_ms }
+        Self { status, code, reason, retry_ms, is_over_budget: false }
     }
 }
 
 impl From<Excess> for HookError {
     fn from(excess: Excess) -> Self {
-        payload::invalid(excess.to_string())
+        Self { is_over_budget: true, ..payload::invalid(excess.to_string()) }
     }
 }
 
@@ -146,16 +150,25 @@ impl WebGateway {
         caller: Caller,
         admission: Result<Admitted, Blocked>,
     ) -> HttpResponse {
-        let (request, mut body) = request.into_parts();
-        let posted =
-            timeout(REQUEST_LIMIT, self.post_webhook(&request, &mut body, caller, admission)).await;
-        let result = posted.unwrap_or_else(|_elapsed| Err(not_responding().into()));
-        let Err(error) = result else {
-            // This is exactly Slack's response. Senders compare its body, and some versions of
-            // Grafana its content type too.
-            return response(StatusCode::OK, "text/html", "ok");
-        };
+        // This future is dropped when the sender disconnects, which must not lose an alert. So a task
+        // does the work. It holds a session, so the limit on those bounds the number of tasks.
+        let (mut responder, response) = oneshot::channel();
+        let gateway = self.clone();
+        tokio::spawn(async move {
+            let (request, mut body) = request.into_parts();
+            let posted =
+                gateway.post_webhook(&request, &mut body, caller, admission, &mut responder).await;
+            let response = match posted {
+                Ok(response) => response,
+                Err(error) => gateway.refuse_webhook(error, body).await,
+            };
+            let _ = responder.send(response);
+        });
+        response.await.unwrap_or_else(|_| HookError::from(not_responding()).into_response())
+    }
 
+    /// Builds the response for an error. `body` is what remains of the request's.
+    async fn refuse_webhook(&self, error: HookError, body: Incoming) -> HttpResponse {
         if error.status == StatusCode::SERVICE_UNAVAILABLE {
             // If this server takes no clients and shares its name with others, `ready` closes its
             // listeners, so that the retry reaches another server.
@@ -170,14 +183,16 @@ impl WebGateway {
         error.into_response()
     }
 
-    /// Checks a request, and posts its body as a message or as alerts.
+    /// Checks a request, and posts its body as a message or as alerts. `responder` closes when the
+    /// sender disconnects.
     async fn post_webhook(
         &self,
         request: &Parts,
         body: &mut Incoming,
         caller: Caller,
         admission: Result<Admitted, Blocked>,
-    ) -> Result<(), HookError> {
+        responder: &mut oneshot::Sender<HttpResponse>,
+    ) -> Result<HttpResponse, HookError> {
         if admission.is_err() {
             // Don't redirect to HTTPS. The webhook would then work, and nobody would notice that
             // every request exposes the secret.
@@ -197,22 +212,36 @@ impl WebGateway {
         let secret = secret_in(request.uri.path());
         let from =
             origin::client_address(caller.from, &request.headers, &self.0.web.trusted_proxies);
-        let mut session = LocalSession::open(&self.0.sessions, from).await?;
+        let deadline = Instant::now() + REQUEST_LIMIT;
+        let mut session = until(deadline, LocalSession::open(&self.0.sessions, from)).await?;
 
         // Check the secret first, so that strangers can't make the server hold and parse bodies.
-        let kind = check_secret(&mut session, &secret).await?;
+        let kind = until(deadline, check_secret(&mut session, &secret)).await?;
         if kind == WebhookKind::Paging {
             let share = self.0.workers.paging_share(secret.reveal());
-            let posted = post_alerts(&mut session, &share, secret, body, &request.headers).await;
-            return posted.map_err(|error| match error.status {
-                // Alertmanager would give up after a 429, so it gets a 503 instead.
-                StatusCode::TOO_MANY_REQUESTS => Rejection::unavailable(&error.reason).into(),
-                _ => error,
-            });
+            let paging = PagingRequest::new(session, secret);
+            return paging.handle(&share, body, &request.headers).await;
         }
 
+        // A sender that has given up will probably retry, and its message would then appear twice.
+        let posting = self.post_webhook_message(&mut session, secret, body, &request.headers);
+        tokio::select! {
+            biased;
+            () = responder.closed() => Err(not_responding().into()),
+            posted = until(deadline, posting) => posted.map(|()| ok()),
+        }
+    }
+
+    /// Posts the body of a request to an ordinary webhook.
+    async fn post_webhook_message(
+        &self,
+        session: &mut LocalSession,
+        secret: Secret,
+        body: &mut Incoming,
+        headers: &HeaderMap,
+    ) -> Result<(), HookError> {
         let Message { text, layout, is_urgent } = self.read_message(&secret, body).await?;
-        let retry = retry_ids(&mut session, &request.headers).await?;
+        let retry = retry_ids(session, headers).await?;
         let mut post = PostWebhook::new(secret, text, retry);
         post.layout = layout;
 
@@ -278,33 +307,21 @@ fn check_budget(body: &str) -> Result<(), Excess> {
     Budget::default().charge_json(unencoded.as_bytes())
 }
 
-/// Posts the alerts in the body of a request to a paging webhook.
-async fn post_alerts(
-    session: &mut LocalSession,
-    share: &Share,
-    secret: Secret,
-    body: &mut Incoming,
-    headers: &HeaderMap,
-) -> Result<(), HookError> {
-    // The key identifies the alert if the body is not in Alertmanager's format. Without a delivery
-    // key, each request counts as a new alert.
-    let key = match delivery_key(headers) {
-        Some(given) => given.to_vec(),
-        None => random::bytes::<16>().map_err(|_| not_responding())?.to_vec(),
-    };
-
-    // The reports take the place of the body, so its memory stays reserved until they are posted.
-    let declared_bytes = body.size_hint().exact();
-    let _memory = share.reserve_body(declared_bytes, ALERTS_BYTES_MAX).await?;
-    let body = read_body(body, ALERTS_BYTES_MAX, "send fewer alerts at once").await?;
-    let batches = share.run(move || alerts::reports(&body, &key).map(alerts::batches)).await??;
-
-    for batch in batches {
-        session.call_feature(Mid::default(), &PostAlerts::new(secret.clone(), batch)).await?;
+/// Runs a step of a request, and asks the sender for a retry if that is not done by the deadline.
+async fn until<T, E: Into<HookError>>(
+    deadline: Instant,
+    step: impl Future<Output = Result<T, E>>,
+) -> Result<T, HookError> {
+    match timeout_at(deadline, step).await {
+        Ok(result) => result.map_err(Into::into),
+        Err(_elapsed) => Err(not_responding().into()),
     }
-    // The ping is answered once the linked servers have the alerts.
-    session.call(|request| session::Request::Ping(Plain { request })).await?;
-    Ok(())
+}
+
+/// Exactly Slack's response. Senders compare its body, and some versions of Grafana its content
+/// type too.
+fn ok() -> HttpResponse {
+    response(StatusCode::OK, "text/html", "ok")
 }
 
 /// Returns the value of the first of the [`DELIVERY_HEADERS`] that is present and not empty.
@@ -341,6 +358,7 @@ fn secret_in(path: &str) -> Secret {
     // `/hooks/hooks/SECRET` is accepted too.
     let repeated_prefix = &PREFIX[1..];
     let secret = rest.strip_prefix(repeated_prefix).unwrap_or(rest).trim_end_matches('/');
+    let secret = secret.strip_suffix(EVENTS_SUFFIX).unwrap_or(secret).trim_end_matches('/');
     Secret::new(if secret.len() <= SECRET_BYTES_MAX { secret } else { "" })
 }
 
@@ -372,6 +390,13 @@ async fn read_body(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_secret_is_found_among_what_senders_add() {
+        for path in ["abc", "abc/", "hooks/abc", "abc/v2/enqueue", "abc//v2/enqueue/"] {
+            assert_eq!(secret_in(&format!("{PREFIX}{path}")).reveal(), "abc", "{path}");
+        }
+    }
 
     #[test]
     fn a_server_that_cannot_post_asks_for_a_retry_on_a_new_connection() {

@@ -1,0 +1,268 @@
+//! Finds the credentials in a text, which may be prose, a URL, a form, or malformed JSON. The time
+//! that this takes is proportional to the text's length.
+
+use std::ops::Range;
+
+use super::{HIDDEN, Sensitivity, TEXT_BYTES_MAX, looks_generated};
+
+/// What can surround a value. The first is the quote of JSON that is itself in a JSON string.
+const QUOTES: [&str; 3] = ["\\\"", "\"", "'"];
+/// The words that come before the credential in an `Authorization` header.
+const SCHEMES: [&str; 3] = ["basic", "bearer", "token"];
+/// The longest value that is taken for the next word of a sentence.
+const WORD_BYTES_MAX: usize = 12;
+
+/// Returns the start of a text, with its credentials hidden. Doing that again changes nothing.
+pub(in crate::gateway::web::hooks::alerts) fn hide_in_text(text: &str) -> String {
+    let start = start_of(text);
+    let mut shown = hide_fields(&hide_logins(start));
+    if start.len() < text.len() {
+        shown.push('…');
+    }
+    shown
+}
+
+/// Cuts a long text between words if possible, because half a URL would not be recognized.
+fn start_of(text: &str) -> &str {
+    if text.len() <= TEXT_BYTES_MAX {
+        return text;
+    }
+    let start = &text[..text.floor_char_boundary(TEXT_BYTES_MAX)];
+    match start.rfind(char::is_whitespace) {
+        Some(end) if end > TEXT_BYTES_MAX / 2 => &start[..end],
+        _ => start,
+    }
+}
+
+/// Hides the `user:password` in each URL.
+fn hide_logins(text: &str) -> String {
+    let mut pieces = text.split("://");
+    let mut shown = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        shown.push_str("://");
+        match login_length(piece) {
+            Some(length) => shown.extend([HIDDEN, &piece[length..]]),
+            None => shown.push_str(piece),
+        }
+    }
+    shown
+}
+
+/// The length of the login at the start of what follows a URL's scheme, if there is one.
+fn login_length(after_scheme: &str) -> Option<usize> {
+    let url = after_scheme.split(ends_word).next()?;
+    let authority = url.split(['/', '?', '#']).next()?;
+    if let Some(length) = authority.rfind('@') {
+        return Some(length);
+    }
+
+    // A password with an unencoded slash leaves something that is no port after the colon.
+    let (_, port) = authority.rsplit_once(':')?;
+    let is_host = authority.starts_with('[') || port.parse::<u16>().is_ok();
+    if is_host { None } else { url.rfind('@') }
+}
+
+/// Hides the values of fields such as `token=…`, `Password: …` and `"secret":"…"`.
+fn hide_fields(text: &str) -> String {
+    let mut shown = String::new();
+    let mut copied = 0;
+    for (separator, _) in text.match_indices([':', '=']) {
+        if separator >= copied
+            && let Some(credential) = credential_after(text, separator)
+        {
+            shown.extend([&text[copied..credential.start], HIDDEN]);
+            copied = credential.end;
+        }
+    }
+    shown + &text[copied..]
+}
+
+/// What comes before a `:` or `=`.
+struct Name<'a> {
+    /// The last two words, because a name can be `API key`.
+    words: &'a str,
+    is_quoted: bool,
+    starts_line: bool,
+}
+
+impl<'a> Name<'a> {
+    fn at_end_of(text: &'a str) -> Self {
+        let text = text.trim_end_matches([' ', '\t']);
+        let unquoted = text.trim_end_matches(['"', '\'', '\\']);
+        let before_word = unquoted.trim_end_matches(is_name_character);
+        let before_words = before_word
+            .strip_suffix(' ')
+            .map_or(before_word, |before| before.trim_end_matches(is_name_character));
+
+        let before_indent = before_word.trim_end_matches([' ', '\t']);
+        Self {
+            words: &unquoted[before_words.len()..],
+            is_quoted: unquoted.len() < text.len(),
+            starts_line: before_indent.is_empty() || before_indent.ends_with('\n'),
+        }
+    }
+
+    /// Whether this names a password or a key. Those can be ordinary words or short numbers.
+    fn allows_any_value(&self) -> bool {
+        let words = self.words.to_ascii_lowercase();
+        words.contains("pass") || words.contains("key")
+    }
+}
+
+/// The position of the value after the `:` or `=` at `separator`, if that is a credential.
+fn credential_after(text: &str, separator: usize) -> Option<Range<usize>> {
+    let name = Name::at_end_of(&text[..separator]);
+    let sensitivity = Sensitivity::of(name.words);
+    if sensitivity == Sensitivity::Harmless {
+        return None;
+    }
+
+    // This also skips the rest of `==` and `=>`. In JSON, the value can be on the next line.
+    let after_separator = &text[separator + 1..];
+    let rest = after_separator.trim_start_matches([' ', '\t', '=', '>']);
+    let rest = if name.is_quoted { rest.trim_start() } else { rest };
+    let quote = QUOTES.into_iter().find(|quote| rest.starts_with(quote));
+    let rest = &rest[quote.map_or(0, str::len)..];
+
+    let value = match quote {
+        _ if sensitivity == Sensitivity::Key => generated_value(rest)?,
+        Some(quote) => quoted_value(rest, quote, name.is_quoted),
+        None if rest.starts_with(['{', '[']) => bracketed_value(rest),
+        None => {
+            let value = bare_value(rest);
+            let is_spaced = rest.len() < after_separator.len();
+            let follows_colon = text[separator..].starts_with(':');
+
+            // A colon also appears in `vault-token:8200` and in `invalid token: expired`.
+            let is_port = !is_spaced && value.parse::<u16>().is_ok();
+            let is_prose = is_spaced && !name.starts_line && is_word(value);
+            let may_be_no_field = follows_colon && !name.is_quoted && !name.allows_any_value();
+            let is_literal = matches!(value, "null" | "true" | "false");
+            if is_literal || (may_be_no_field && (is_port || is_prose)) {
+                return None;
+            }
+            value
+        }
+    };
+
+    let start = text.len() - rest.len();
+    (!value.is_empty()).then_some(start..start + value.len())
+}
+
+/// The value at the start of a text, if it looks generated.
+fn generated_value(text: &str) -> Option<&str> {
+    let is_inside = |character: char| is_name_character(character) || "+/".contains(character);
+    let value = text.split(|character: char| !is_inside(character)).next()?;
+    looks_generated(value).then_some(value)
+}
+
+/// The text up to its closing quote. A template may have left quotes inside the value unescaped, so
+/// what follows a quote decides whether it is the closing one.
+fn quoted_value<'a>(text: &'a str, quote: &str, is_json: bool) -> &'a str {
+    let is_closing = |offset: &usize| {
+        let after = &text[offset + quote.len()..];
+        let ends_value = if is_json {
+            after.trim_start().starts_with([',', '}', ']'])
+        } else {
+            !after.starts_with(char::is_alphanumeric)
+        };
+        (ends_value || after.is_empty()) && !text[..*offset].ends_with('\\')
+    };
+    let end = text.match_indices(quote).map(|(offset, _)| offset).find(is_closing);
+    &text[..end.unwrap_or(text.len())]
+}
+
+/// The array or object at the start of a text.
+fn bracketed_value(text: &str) -> &str {
+    let mut depth: usize = 0;
+    for (offset, byte) in text.bytes().enumerate() {
+        match byte {
+            b'{' | b'[' => depth += 1,
+            b'}' | b']' if depth <= 1 => return &text[..=offset],
+            b'}' | b']' => depth -= 1,
+            _ => {}
+        }
+    }
+    text
+}
+
+/// The unquoted value at the start of a text, including a scheme such as `Bearer`.
+fn bare_value(text: &str) -> &str {
+    let first = first_word(text);
+    let is_scheme = SCHEMES.iter().any(|scheme| first.eq_ignore_ascii_case(scheme));
+    match text[first.len()..].strip_prefix(' ') {
+        Some(rest) if is_scheme => &text[..first.len() + 1 + first_word(rest).len()],
+        _ => first,
+    }
+}
+
+/// The text up to a space, or up to the next field of a query or of a connection string.
+fn first_word(text: &str) -> &str {
+    let is_end = |&(offset, character): &(usize, char)| match character {
+        '&' | ';' | ',' => {
+            text[offset + 1..].trim_start_matches(is_name_character).starts_with('=')
+        }
+        other => ends_word(other),
+    };
+    let end = text.char_indices().find(is_end).map_or(text.len(), |(offset, _)| offset);
+    text[..end].trim_end_matches([',', ';', '.', '}', ')', '\\'])
+}
+
+fn is_word(value: &str) -> bool {
+    value.len() <= WORD_BYTES_MAX && value.chars().all(char::is_alphabetic)
+}
+
+fn ends_word(character: char) -> bool {
+    character.is_whitespace() || character == '"'
+}
+
+fn is_name_character(character: char) -> bool {
+    character.is_ascii_alphanumeric() || matches!(character, '_' | '-')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_credential_is_hidden() {
+        for (text, shown) in [
+            ("at postgres://ann:p@ss@db/shop now", "at postgres://[hidden]@db/shop now"),
+            ("redis://:a/b@cache:6379", "redis://[hidden]@cache:6379"),
+            ("https://a.test/?api_key=a1&page=2", "https://a.test/?api_key=[hidden]&page=2"),
+            ("Server=db;Password=a;b;Port=1", "Server=db;Password=[hidden];Port=1"),
+            ("sent Authorization: Bearer abc to it", "sent Authorization: [hidden] to it"),
+            ("Down\n  token: abc\nsince 3", "Down\n  token: [hidden]\nsince 3"),
+            ("password:1234", "password:[hidden]"),
+            ("with password: swordfish.", "with password: [hidden]."),
+            ("its API key = 'a b' failed", "its API key = '[hidden]' failed"),
+            ("?key=R0a1B2c3D4e5F6g7H8i9&a=1", "?key=[hidden]&a=1"),
+            (r#"{"secret": "a "b" c", "n": 1"#, r#"{"secret": "[hidden]", "n": 1"#),
+            (r#"{"token":"cut short"#, r#"{"token":"[hidden]"#),
+            (r#"{"passwords":[["a"],"b"],"n":1"#, r#"{"passwords":[hidden],"n":1"#),
+        ] {
+            assert_eq!(hide_in_text(text), shown);
+            assert_eq!(hide_in_text(shown), shown);
+        }
+    }
+
+    #[test]
+    fn harmless_text_is_unchanged() {
+        for text in [
+            "invalid token: expired",
+            "could not read the secret: not found",
+            "key=db1 at 03:00, disk=95%",
+            "https://social.test:8443/@ann and http://[::1]/@bob",
+            "the password has expired",
+        ] {
+            assert_eq!(hide_in_text(text), text);
+        }
+    }
+
+    #[test]
+    fn a_cut_does_not_expose_half_a_login() {
+        let text = format!("a{}https://ann:hunter2@db.test", " ".repeat(TEXT_BYTES_MAX - 20));
+        let shown = hide_in_text(&text);
+        assert!(!shown.contains("hunter") && shown.ends_with('…'));
+    }
+}

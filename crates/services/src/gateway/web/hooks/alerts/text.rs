@@ -1,0 +1,106 @@
+//! Makes a sender's values fit for a report: within its limits, without control characters, and
+//! with their credentials hidden. Every text of a report passes through one of these functions.
+
+use chatty_core::types::alert::{DESCRIPTION_BYTES_MAX, TITLE_BYTES_MAX, is_link};
+use serde_json::Value;
+
+use super::credentials;
+
+/// The title of an alert whose sender gave it none.
+pub(super) const UNTITLED: &str = "Alert";
+
+/// The items of an array. Any other value has none.
+pub(super) fn items(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[][..], Vec::as_slice)
+}
+
+/// Converts any JSON value to a text that identifies it, and is not for showing. A missing or null
+/// value gives an empty text.
+pub(super) fn raw(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    }
+}
+
+/// Like [`raw`], but hides the members of arrays and objects that are credentials.
+pub(super) fn of(value: &Value) -> String {
+    match value {
+        Value::Array(_) | Value::Object(_) => credentials::hide_in_json(value),
+        other => raw(other),
+    }
+}
+
+fn is_space(character: char) -> bool {
+    character.is_whitespace() || character.is_control()
+}
+
+/// Whether a text has nothing to show.
+pub(super) fn is_blank(text: &str) -> bool {
+    text.chars().all(is_space)
+}
+
+/// Replaces each run of whitespace and control characters with a space, and limits the length.
+pub(super) fn one_line(text: &str, bytes_max: usize) -> String {
+    let shown = credentials::hide_in_text(text.trim_matches(is_space));
+    shorten(collapse_spaces(&shown), bytes_max)
+}
+
+/// The first of these values that has something to show, as a title.
+pub(super) fn title<'a>(candidates: impl IntoIterator<Item = &'a Value>) -> String {
+    let text = candidates.into_iter().map(of).find(|text| !is_blank(text));
+    one_line(text.as_deref().unwrap_or(UNTITLED), TITLE_BYTES_MAX)
+}
+
+/// Cleans up each line of a description, and limits its total length.
+pub(super) fn description(text: &str) -> String {
+    let shown = credentials::hide_in_text(text.trim_matches(is_space));
+    let lines: Vec<_> = shown.lines().map(collapse_spaces).collect();
+    shorten(lines.join("\n"), DESCRIPTION_BYTES_MAX)
+}
+
+/// Divides a text into a title, which is its first line, and a description. Returns `None` if the
+/// text is blank.
+pub(super) fn title_and_description(text: &str) -> Option<(String, String)> {
+    // A credential can span lines, so it is hidden before they are separated.
+    let shown = credentials::hide_in_text(text.trim_matches(is_space));
+    let lines: Vec<_> = shown.lines().filter(|line| !is_blank(line)).collect();
+    let (first, others) = lines.split_first()?;
+
+    // A first line that is too long for a title is kept whole in the description.
+    let described = if first.len() > TITLE_BYTES_MAX { &lines[..] } else { others };
+    Some((one_line(first, TITLE_BYTES_MAX), description(&described.join("\n"))))
+}
+
+/// Reads a web address, and percent-encodes the characters that could end a link in a text. The
+/// result is empty if the value is not a web address.
+pub(super) fn link(value: &Value) -> String {
+    let shown = credentials::hide_in_text(value.as_str().unwrap_or_default().trim());
+    // A browser would take the mark for a user's name, and try to log in with it.
+    let shown = shown.replace(&format!("://{}@", credentials::HIDDEN), "://");
+
+    let mut url = String::new();
+    for byte in shown.bytes() {
+        if byte.is_ascii_graphic() && !b"`<>()[]".contains(&byte) {
+            url.push(byte.into());
+        } else {
+            url += &format!("%{byte:02X}");
+        }
+    }
+    if is_link(&url) { url } else { String::new() }
+}
+
+fn collapse_spaces(text: &str) -> String {
+    let words: Vec<_> = text.split(is_space).filter(|word| !word.is_empty()).collect();
+    words.join(" ")
+}
+
+/// Shortens a text that has more than `bytes_max` bytes, and marks the cut with an ellipsis.
+fn shorten(mut text: String, bytes_max: usize) -> String {
+    if text.len() > bytes_max {
+        text.truncate(text.floor_char_boundary(bytes_max - '…'.len_utf8()));
+        text.push('…');
+    }
+    text
+}

@@ -1,0 +1,249 @@
+//! Handles a request to a paging webhook, once its secret is checked.
+//!
+//! No alert may be lost silently. Senders give up after a 4xx status, so before such a response the
+//! core is told with [`ReportLostAlerts`], and pages about it. If that fails, the status is 503.
+
+use std::time::Duration;
+
+use chatty_core::chat::features::room::paging::{
+    LossCause, PostAlerts, PostKeyedAlert, ReportLostAlerts,
+};
+use chatty_core::id::Mid;
+use chatty_core::session::{self, ErrorReason, Plain};
+use chatty_core::types::alert::Report;
+use chatty_core::types::secret::Secret;
+use chatty_runtime::gateway::local::{LocalSession, Rejection};
+use chatty_runtime::system::random;
+use hyper::body::{Body as _, Incoming};
+use hyper::{HeaderMap, StatusCode};
+use serde_json::json;
+use tokio::time::Instant;
+
+use super::alerts::{self, Alerts, Group};
+use super::{HookError, REQUEST_LIMIT, delivery_key, not_responding, ok, read_body, until};
+use crate::gateway::web::assets::{HttpResponse, response};
+use crate::gateway::web::workers::{Permit, Share};
+
+/// The largest body for a paging webhook, in bytes.
+const BODY_BYTES_MAX: usize = 4 << 20;
+/// After this long without a request, the session is used before the next wait. No single wait
+/// reaches the 10 idle seconds after which the core ends it, but two together can.
+const IDLE_LIMIT: Duration = Duration::from_millis(500);
+
+/// A request to a paging webhook.
+pub(super) struct PagingRequest {
+    session: LocalSession,
+    secret: Secret,
+    /// When the session was last known to be in use.
+    last_used: Instant,
+}
+
+impl PagingRequest {
+    /// `session` has just checked the `secret`.
+    pub(super) fn new(session: LocalSession, secret: Secret) -> Self {
+        Self { session, secret, last_used: Instant::now() }
+    }
+
+    /// Posts the alerts in the request's body, or reports that they are lost.
+    pub(super) async fn handle(
+        mut self,
+        share: &Share,
+        body: &mut Incoming,
+        headers: &HeaderMap,
+    ) -> Result<HttpResponse, HookError> {
+        let error = match self.receive_and_post(share, body, headers).await {
+            Ok(response) => return Ok(response),
+            Err(error) => error,
+        };
+
+        if let Some(cause) = loss_cause(&error) {
+            until(Instant::now() + REQUEST_LIMIT, self.report_loss(cause)).await?;
+        }
+
+        // Alertmanager would give up after a 429, so it gets a 503 instead.
+        if error.status == StatusCode::TOO_MANY_REQUESTS {
+            return Err(Rejection::unavailable(error.reason).into());
+        }
+        Err(error)
+    }
+
+    async fn receive_and_post(
+        &mut self,
+        share: &Share,
+        body: &mut Incoming,
+        headers: &HeaderMap,
+    ) -> Result<HttpResponse, HookError> {
+        // The alerts take the place of the body, so its memory stays reserved until they are posted.
+        let receiving = self.receive(share, body, headers);
+        let (alerts, _memory) = until(Instant::now() + REQUEST_LIMIT, receiving).await?;
+
+        // Posting has its own time, so that a slow upload doesn't cut it short.
+        until(Instant::now() + REQUEST_LIMIT, self.post(alerts)).await
+    }
+
+    /// Reads and parses the body, within the webhook's share of the memory and the threads.
+    async fn receive(
+        &mut self,
+        share: &Share,
+        body: &mut Incoming,
+        headers: &HeaderMap,
+    ) -> Result<(Alerts, Permit), HookError> {
+        // The key identifies an alert that has no identity in the body. Without a delivery key, each
+        // such request counts as a new alert.
+        let key = match delivery_key(headers) {
+            Some(given) => given.to_vec(),
+            None => random::bytes::<16>().map_err(|_| not_responding())?.to_vec(),
+        };
+
+        let declared_bytes = body.size_hint().exact();
+        let memory = share.reserve_body(declared_bytes, BODY_BYTES_MAX).await?;
+        self.keep_alive().await?;
+
+        let body = read_body(body, BODY_BYTES_MAX, "send fewer alerts at once").await?;
+        self.keep_alive().await?;
+
+        let alerts = share.run(move || alerts::read(&body, &key)).await??;
+        Ok((alerts, memory))
+    }
+
+    async fn post(&mut self, alerts: Alerts) -> Result<HttpResponse, HookError> {
+        match alerts {
+            Alerts::Group(group) => self.post_group(group).await.map(|()| ok()),
+            Alerts::Keyed(report) => self.post_keyed(report).await.map(|()| ok()),
+            Alerts::Event { report, dedup_key } => {
+                self.post_keyed(report).await.map(|()| event_accepted(&dedup_key))
+            }
+        }
+    }
+
+    async fn post_keyed(&mut self, report: Option<Report>) -> Result<(), HookError> {
+        let Some(report) = report else { return Ok(()) };
+        let post = PostKeyedAlert::new(self.secret.clone(), report);
+        self.session.call_feature(Mid::default(), &post).await?;
+        Ok(self.ping().await?)
+    }
+
+    async fn post_group(&mut self, group: Group) -> Result<(), HookError> {
+        let mut loss = group.loss;
+        let mut refusal = None;
+        for batch in group.into_batches() {
+            let batch = batch.map_err(|_| not_responding())?;
+            // Resolutions come last, and can wait for the sender's retry.
+            if refusal.is_some() && batch.iter().all(Report::is_resolved) {
+                break;
+            }
+
+            let post = PostAlerts::new(self.secret.clone(), batch);
+            let Err(rejection) = self.session.call_feature(Mid::default(), &post).await else {
+                continue;
+            };
+            match rejection.cause {
+                ErrorReason::Invalid => loss = Some(LossCause::Invalid),
+                // The core may refuse to change known alerts, and still accept the new ones of a
+                // later batch.
+                ErrorReason::NotReady => refusal = refusal.or(Some(rejection)),
+                _ => return Err(rejection.into()),
+            }
+        }
+
+        if let Some(cause) = loss {
+            self.report_loss(cause).await?;
+        }
+        match refusal {
+            Some(rejection) => Err(rejection.into()),
+            None => Ok(self.ping().await?),
+        }
+    }
+
+    /// Has the core page about lost alerts. Any failure asks the sender for a retry.
+    async fn report_loss(&mut self, cause: LossCause) -> Result<(), HookError> {
+        let report = ReportLostAlerts::new(self.secret.clone(), cause);
+        let replicated = match self.session.call_feature(Mid::default(), &report).await {
+            Ok(_) => self.ping().await,
+            Err(rejection) => Err(rejection),
+        };
+        replicated.map_err(|rejection| Rejection::unavailable(rejection.reason).into())
+    }
+
+    async fn keep_alive(&mut self) -> Result<(), Rejection> {
+        if self.last_used.elapsed() > IDLE_LIMIT {
+            self.ping().await?;
+        }
+        Ok(())
+    }
+
+    /// The core answers a ping once the linked servers have what this session has posted.
+    async fn ping(&mut self) -> Result<(), Rejection> {
+        self.last_used = Instant::now();
+        self.session.call(|request| session::Request::Ping(Plain { request })).await?;
+        Ok(())
+    }
+}
+
+/// Why the alerts of a request with this error are lost. Returns `None` if this server is
+/// unavailable or the webhook can't post, because then it can't page about the loss either.
+fn loss_cause(error: &HookError) -> Option<LossCause> {
+    match error.status {
+        StatusCode::BAD_REQUEST if error.is_over_budget => Some(LossCause::TooLarge),
+        StatusCode::BAD_REQUEST => Some(LossCause::Invalid),
+        StatusCode::PAYLOAD_TOO_LARGE => Some(LossCause::TooLarge),
+        StatusCode::REQUEST_TIMEOUT => Some(LossCause::TimedOut),
+        StatusCode::TOO_MANY_REQUESTS => Some(LossCause::TooFast),
+        _ => None,
+    }
+}
+
+/// PagerDuty's response. Its client libraries insist on the status, and read the key from the body.
+fn event_accepted(dedup_key: &str) -> HttpResponse {
+    let body = json!({ "status": "success", "message": "Event processed", "dedup_key": dedup_key });
+    response(StatusCode::ACCEPTED, "application/json", body.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc;
+
+    use futures_util::FutureExt as _;
+    use tokio::sync::oneshot;
+
+    use super::*;
+    use crate::gateway::web::budget::Excess;
+    use crate::gateway::web::workers::Workers;
+
+    #[test]
+    fn every_refusal_of_a_working_webhook_has_a_cause() {
+        let cause_of = |cause| {
+            loss_cause(&HookError::from(Rejection { cause, reason: String::new(), retry_ms: 0 }))
+        };
+        assert_eq!(cause_of(ErrorReason::Invalid), Some(LossCause::Invalid));
+        assert_eq!(cause_of(ErrorReason::Busy), Some(LossCause::TooFast));
+        assert_eq!(cause_of(ErrorReason::NotReady), None);
+        assert_eq!(loss_cause(&Excess::Depth.into()), Some(LossCause::TooLarge));
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn a_storm_leaves_memory_and_a_thread_for_another_webhook() {
+        let workers = Workers::new();
+        let storm = workers.paging_share("storm");
+        let _first = storm.reserve_body(None, BODY_BYTES_MAX).await.unwrap();
+        let _second = storm.reserve_body(None, BODY_BYTES_MAX).await.unwrap();
+        let mut waiting_body = Box::pin(storm.reserve_body(None, BODY_BYTES_MAX));
+        assert!(waiting_body.as_mut().now_or_never().is_none());
+
+        let (started, has_started) = oneshot::channel();
+        let (finish, may_finish) = mpsc::channel::<()>();
+        let job = move || started.send(()).is_ok() && may_finish.recv().is_ok();
+        let parsing = workers.paging_share("storm");
+        let parsed = tokio::spawn(async move { parsing.run(job).await });
+        has_started.await.unwrap();
+        let mut waiting_job = Box::pin(storm.run(|| ()));
+        assert!(waiting_job.as_mut().now_or_never().is_none());
+
+        let other = workers.paging_share("other");
+        assert!(other.reserve_body(None, BODY_BYTES_MAX).await.is_ok());
+        assert_eq!(other.run(|| 7).await, Ok(7));
+
+        finish.send(()).unwrap();
+        assert_eq!(parsed.await.unwrap(), Ok(true));
+    }
+}
