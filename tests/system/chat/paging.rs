@@ -1,6 +1,7 @@
 //! Paging on real servers. `programs.rs` has the tests with Alertmanager and ntfy.
 
 mod programs;
+mod senders;
 
 use std::process::Command;
 
