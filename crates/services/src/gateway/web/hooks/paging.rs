@@ -128,19 +128,14 @@ impl PagingRequest {
         let mut refusal = None;
         for batch in group.into_batches() {
             let batch = batch.map_err(|_| not_responding())?;
-            // Resolutions come last, and can wait for the sender's retry.
-            if refusal.is_some() && batch.iter().all(Report::is_resolved) {
-                break;
-            }
-
             let post = PostAlerts::new(self.secret.clone(), batch);
             let Err(rejection) = self.session.call_feature(Mid::default(), &post).await else {
                 continue;
             };
             match rejection.cause {
                 ErrorReason::Invalid => loss = Some(LossCause::Invalid),
-                // The core may refuse to change known alerts, and still accept the new ones of a
-                // later batch.
+                // A later batch may still be accepted: its new alerts after a stall, or its
+                // resolutions when the rate limit stops firing alerts.
                 ErrorReason::NotReady => refusal = refusal.or(Some(rejection)),
                 _ => return Err(rejection.into()),
             }
