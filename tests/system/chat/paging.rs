@@ -128,7 +128,7 @@ fn alert_changes_in_place_and_health_says_when_nobody_can_be_paged() {
     team.cid.ok(&["paging", "acknowledge", "alerts"]);
     team.wait_for_states(&["resolved", "resolved", "acknowledged"]);
 
-    for (body, status) in [("down".to_owned(), 400), (" ".repeat((4 << 20) + 1), 413)] {
+    for (body, status) in [("{}".to_owned(), 400), (" ".repeat((4 << 20) + 1), 413)] {
         let response = team.post(0, &body);
         assert!(
             response.status == status && response.text().contains("send"),

@@ -259,4 +259,3 @@ impl FeatureHandler for SetFallback {
         Ok(())
     }
 }
-
