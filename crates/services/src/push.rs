@@ -43,7 +43,7 @@ use hyper::header::{AUTHORIZATION, CONTENT_ENCODING, CONTENT_TYPE, HOST};
 use crate::config::{self, Config};
 use crate::system::hosts::is_public_host;
 use encrypt::EncryptError;
-use http::Client;
+use http::{Client, Service};
 pub(crate) use rejections::Rejections;
 use vapid::Vapid;
 
@@ -224,18 +224,12 @@ impl Inner {
             None => self.web_push_request(push, &endpoint)?,
         };
 
-        let sending = tokio::time::timeout(ATTEMPT_LIMIT, self.client.send(&endpoint, request));
-        let mut result = sending.await.unwrap_or_else(|_| Err(Failure::temporary("timed out")));
+        let service = if push.subscription.is_ntfy() { Service::Ntfy } else { Service::WebPush };
+        let sending = self.client.send(&endpoint, service, request);
+        let result = tokio::time::timeout(ATTEMPT_LIMIT, sending).await;
+        let result = result.unwrap_or_else(|_| Err(Failure::temporary("timed out")));
 
-        if push.subscription.is_ntfy() {
-            // An ntfy subscription can't expire, so "gone" means a wrong address. Someone on call
-            // must not lose their subscription because of that.
-            if let Err(failure) = &mut result
-                && failure.outcome == PushOutcome::Gone
-            {
-                failure.outcome = PushOutcome::Rejected;
-            }
-        } else {
+        if service == Service::WebPush {
             // Only Web Push is recorded for the monitor. With ntfy, a rejection may be due to one
             // user's wrong token, which says nothing about the service.
             let outcome = match &result {

@@ -26,6 +26,17 @@ use crate::system::http_client::{Tls, connect, exchange};
 /// The body of an error response is logged only if it has at most this many bytes.
 const EXPLANATION_BYTES_MAX: usize = 1024;
 
+/// The pause after a 429 from ntfy, which doesn't say how long to wait. By default it allows a
+/// further request every 5 seconds, and ends a lock-out for wrong tokens within a minute.
+const NTFY_PAUSE: Duration = Duration::from_secs(30);
+
+/// The kinds of push service, whose responses have different meanings.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Service {
+    WebPush,
+    Ntfy,
+}
+
 /// A request to a push service, with its whole body.
 pub(super) type PushRequest = Request<Full<Bytes>>;
 
@@ -47,7 +58,12 @@ impl Client {
     }
 
     /// Sends a request on a new connection. Returns `Ok` if the service accepts the push.
-    pub(super) async fn send(&self, to: &Endpoint, request: PushRequest) -> Result<(), Failure> {
+    pub(super) async fn send(
+        &self,
+        to: &Endpoint,
+        service: Service,
+        request: PushRequest,
+    ) -> Result<(), Failure> {
         let host = to.authority.host.as_str();
         let resolved = lookup_host((host, to.authority.port)).await.map_err(Failure::temporary)?;
         let allowed = addresses::allowed(resolved, to.is_listed);
@@ -62,14 +78,15 @@ impl Client {
         let stream = tls.handshake(host, stream).await.map_err(Failure::temporary)?;
 
         // `exchange` returns the result of `read_response`, unless HTTP itself fails.
-        exchange(stream, request, read_response).await.map_err(Failure::temporary)?
+        let read = move |response| read_response(service, response);
+        exchange(stream, request, read).await.map_err(Failure::temporary)?
     }
 }
 
 /// Returns `Ok` if the response accepts the push, and otherwise a failure that quotes the response.
-async fn read_response(response: Response<Incoming>) -> Result<(), Failure> {
+async fn read_response(service: Service, response: Response<Incoming>) -> Result<(), Failure> {
     let (head, body) = response.into_parts();
-    let outcome = outcome(head.status, &head.headers, SystemTime::now());
+    let outcome = outcome(service, head.status, &head.headers, SystemTime::now());
     if outcome == PushOutcome::Accepted {
         return Ok(());
     }
@@ -81,10 +98,21 @@ async fn read_response(response: Response<Incoming>) -> Result<(), Failure> {
 }
 
 /// What a response means (RFC 8030, sections 5, 7.3 and 8.4).
-fn outcome(status: StatusCode, headers: &HeaderMap, now: SystemTime) -> PushOutcome {
+fn outcome(
+    service: Service,
+    status: StatusCode,
+    headers: &HeaderMap,
+    now: SystemTime,
+) -> PushOutcome {
     match status.as_u16() {
         200..=299 => PushOutcome::Accepted,
+        // An ntfy topic can't expire, so this comes from a wrong address, or from a proxy while ntfy
+        // restarts. Someone on call must neither lose their subscription nor wait long after that.
+        404 | 410 if service == Service::Ntfy => PushOutcome::Failed,
         404 | 410 => PushOutcome::Gone,
+        429 if service == Service::Ntfy => {
+            PushOutcome::RetryAfter(retry_delay(headers, now).unwrap_or(NTFY_PAUSE))
+        }
         // These failures are temporary. Microsoft's service throttles with 406.
         406 | 408 | 429 | 500..=599 => match retry_delay(headers, now) {
             Some(delay) => PushOutcome::RetryAfter(delay),
@@ -127,7 +155,28 @@ mod tests {
             let headers = retry_after.map(|value| (RETRY_AFTER, value.parse().unwrap()));
             let code = status.try_into().unwrap();
             let headers = headers.into_iter().collect();
-            assert_eq!(outcome(code, &headers, SystemTime::UNIX_EPOCH), expected, "{status}");
+            let found = outcome(Service::WebPush, code, &headers, SystemTime::UNIX_EPOCH);
+            assert_eq!(found, expected, "{status}");
+        }
+    }
+
+    #[test]
+    fn ntfy_is_paused_after_429_and_its_subscriptions_are_never_gone() {
+        for (status, retry_after, expected) in [
+            (200, None, PushOutcome::Accepted),
+            (401, None, PushOutcome::Rejected),
+            (403, None, PushOutcome::Rejected),
+            (404, None, PushOutcome::Failed),
+            (410, None, PushOutcome::Failed),
+            (429, None, PushOutcome::RetryAfter(NTFY_PAUSE)),
+            (429, Some("120"), PushOutcome::RetryAfter(Duration::from_secs(120))),
+            (502, None, PushOutcome::Failed),
+        ] {
+            let headers = retry_after.map(|value| (RETRY_AFTER, value.parse().unwrap()));
+            let code = status.try_into().unwrap();
+            let headers = headers.into_iter().collect();
+            let found = outcome(Service::Ntfy, code, &headers, SystemTime::UNIX_EPOCH);
+            assert_eq!(found, expected, "{status}");
         }
     }
 }
