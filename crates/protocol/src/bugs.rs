@@ -488,6 +488,10 @@ mod seeded {
         /// An alert's fallback group is paged only after its delay, although nobody else can be
         /// reached.
         FallbackAlwaysWaits = "fallback-always-waits",
+        /// A server doesn't tell the others that sending to a subscription has failed.
+        FailuresUnshared = "failures-unshared",
+        /// A user with an open session counts as reachable, although all their subscriptions fail.
+        IdleTabHidesFailure = "idle-tab-hides-failure",
         /// A user's flags stay on disk after their message is gone.
         FlagsOutliveMessage = "flags-outlive-message",
         /// An archived room accepts messages.

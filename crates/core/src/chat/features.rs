@@ -261,6 +261,7 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
     let mut updates = vec![account::settings::settings_of(state, account).to_raw()];
     push_update(&mut updates, account::push::notify_all_rooms(state, account));
     push_update(&mut updates, account::ntfy::status(state, &chat.pushes, account));
+    push_update(&mut updates, account::ntfy::delivery(state, &chat.pushes, account));
     push_update(&mut updates, admin::identities::own_identities(state, account));
     push_update(&mut updates, account::notifications::stored_preferences(state, account));
 

@@ -95,6 +95,8 @@ pub(crate) enum Effect {
     Respond { session: SessionId, request: RequestId, result: Result<(), Text> },
     /// Sends an ephemeral event to the other servers.
     Broadcast(RawEphemeral),
+    /// Sends a user's clients their account's state again.
+    UpdateAccount(AccountId),
     /// Removes a device's push subscription.
     EndSubscription { account: AccountId, subscription: SubscriptionId },
     /// Stores which missed messages an account was emailed about, so that no server sends them
@@ -121,6 +123,9 @@ impl Effect {
                 }
             },
             Self::Broadcast(event) => chat.ephemeral_outbox.push(event),
+            Self::UpdateAccount(account) => {
+                chat.sessions.subscriptions.account_state_changed(account);
+            }
             Self::EndSubscription { account, subscription } => {
                 end_subscription(chat, node, now, account, subscription);
             }

@@ -27,22 +27,35 @@
 //! - `alerts.rs`: session alerts, which also work with push turned off
 //! - `reminders.rs`: the rounds of urgent messages
 //! - `open_alerts.rs`, `on_call.rs` and `pages.rs`: webhook alerts and pages
+//! - `page_slots.rs`: how many pages are sent at once
+//! - `undelivered.rs`: webhook alerts for which nobody has got a page
+//! - `test_pushes.rs`: the pushes with which users try their subscriptions
+//! - `destination.rs` and `attempts.rs`: the pushes that are being sent, and their outcomes
+//! - `records.rs`: whether each subscription works
+//! - `backoff.rs`: the delays after failures
+//! - `links.rs`: the web address in a notification
 
 mod alerts;
+mod attempts;
+mod backoff;
 mod decision;
+mod destination;
 mod interests;
+mod links;
 pub(crate) mod notices;
 pub(crate) mod on_call;
 pub(crate) mod open_alerts;
 mod pacing;
+mod page_slots;
 mod pages;
+mod records;
 pub mod reminders;
 mod rules;
+mod test_pushes;
+mod undelivered;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
-
-use chatty_protocol::types::push::PushFields;
 
 use super::Effect;
 use crate::bugs::bug;
@@ -52,28 +65,29 @@ use crate::chat::state::ReplicatedState;
 use crate::io::Severity;
 use crate::node::Node;
 use crate::store::{Batch, Committed, LoadedState, Outcome, Rows};
-use crate::text;
 use crate::types::event::Identity;
-use crate::types::id::{AccountId, Mid, RequestId, ServerName, SessionId};
+use crate::types::id::{AccountId, ServerName};
 use crate::types::push::{
     Endpoint, Occasion, Push, PushId, PushOutcome, PushSettings, Subscription, SubscriptionId,
-    Urgency,
 };
 use crate::types::time::{Key, Now, Time};
-use crate::types::translatable::Text;
-use crate::wire::frame::RawEphemeral;
-use crate::wire::session::{Line, ServerState};
+use crate::wire::session::{Line, LinkState, ServerState};
 
 use alerts::SessionAlerts;
+use attempts::{Attempt, Purpose};
+use backoff::Backoffs;
 use decision::Decision;
 use notices::{Notice, Notices};
 use open_alerts::OpenAlerts;
 use pages::Pages;
+use records::Records;
 use reminders::{FIRST_ROUND, Reminders};
 use rules::{Medium, Message, Plan, Recipient};
 
+pub(crate) use destination::Destination;
 pub(super) use interests::Interests;
 pub(super) use rules::is_missed;
+pub(crate) use test_pushes::Test;
 
 /// How long the first-ranked server waits before it sends a push.
 pub const FIRST_DELAY: Duration = Duration::from_secs(3);
@@ -112,6 +126,8 @@ pub(crate) struct Pushes {
     pub(crate) notices: Notices,
     pub(crate) reminders: Reminders,
     pub(crate) open_alerts: OpenAlerts,
+    pub(crate) records: Records,
+    backoffs: Backoffs,
     pages: Pages,
     session_alerts: SessionAlerts,
     /// The messages that the tasks refer to. A deleted message is removed at once, and its tasks
@@ -123,6 +139,8 @@ pub(crate) struct Pushes {
     in_flight: BTreeMap<PushId, Task>,
     /// The number of scheduled and in-flight tasks of each account that has any.
     account_tasks: BTreeMap<AccountId, usize>,
+    /// All pushes in flight: those of tasks, tests and pages.
+    attempts: BTreeMap<PushId, Attempt>,
     /// The pushes in flight that the driver has not taken yet.
     outbox: VecDeque<Push>,
     pacing: pacing::Pacing,
@@ -132,47 +150,6 @@ pub(crate) struct Pushes {
     last_id: u64,
     /// No task is decided before this time. It is set while this server is catching up.
     held_until: Time,
-}
-
-/// A test notification, and the request that waits for its outcome.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Test {
-    pub(crate) session: SessionId,
-    pub(crate) request: RequestId,
-    pub(crate) account: AccountId,
-    pub(crate) subscription: Subscription,
-}
-
-impl Test {
-    /// The response to the request: success, or an error that tells the user what to do.
-    fn result(&self, outcome: PushOutcome) -> Result<(), Text> {
-        let error = match outcome {
-            PushOutcome::Accepted => return Ok(()),
-            PushOutcome::Gone => text!(
-                "push-gone",
-                "the push service no longer knows this browser; turn notifications off and on"
-            ),
-            PushOutcome::RetryAfter(_) => {
-                text!("push-busy", "the push service is busy; try again later")
-            }
-            PushOutcome::Failed if self.subscription.is_ntfy() => text!(
-                "ntfy-unreachable",
-                "the server can't reach ntfy, or doesn't trust its certificate; ask the operator to read its log"
-            ),
-            PushOutcome::Failed => text!(
-                "push-unreachable",
-                "the server can't reach the push service; ask the operator to read its log"
-            ),
-            _ if self.subscription.is_ntfy() => {
-                text!("ntfy-rejected", "ntfy has rejected it; check the topic and the access token")
-            }
-            _ => text!(
-                "push-rejected",
-                "the push service rejected it; ask the operator to read the server's log"
-            ),
-        };
-        Err(error)
-    }
 }
 
 /// A message that has pushes scheduled or in flight, with its latest edits applied.
@@ -217,6 +194,7 @@ impl Pushes {
             self.session_alerts.next_deadline(),
             self.open_alerts.next_deadline(),
             self.pages.next_deadline(),
+            self.next_attempt_deadline(),
         ];
         deadlines.into_iter().flatten().min()
     }
@@ -231,17 +209,6 @@ impl Pushes {
     /// Handles a change to an account's subscriptions.
     pub(crate) fn on_subscribed(&mut self, state: &ReplicatedState, account: AccountId) {
         self.interests.add_subscriber(state, account);
-        self.pages.forget_all_failures(account);
-    }
-
-    /// Handles another server's notice.
-    pub(crate) fn on_notice(&mut self, now_ms: u64, event: &RawEphemeral) {
-        let Ok(notice) = postcard::from_bytes(&event.what) else { return };
-        if let Notice::Paged { subscription, .. } | Notice::Working { subscription } = notice {
-            // The other server got through to the subscription.
-            self.pages.forget_failures(event.account, subscription);
-        }
-        self.notices.record(now_ms, event.account, notice);
     }
 
     /// Handles the result of a disk read of webhook alerts.
@@ -257,46 +224,6 @@ impl Pushes {
         }
         let (due, _) = self.scheduled.first()?;
         Some(self.held_until.max(*due))
-    }
-
-    /// Takes the next push for the driver to send.
-    pub(crate) fn poll(&mut self) -> Option<Push> {
-        self.outbox.pop_front()
-    }
-
-    /// Queues a test notification, whose outcome answers the request. Returns `false`, and queues
-    /// nothing, if too many tests are in flight or the session already has one.
-    pub(crate) fn send_test(&mut self, test: Test, time_ms: u64, web_address: String) -> bool {
-        if self.tests.len() >= IN_FLIGHT_MAX
-            || self.tests.values().any(|other| other.session == test.session)
-        {
-            return false;
-        }
-
-        self.last_id += 1;
-        let id = PushId(self.last_id);
-        let push = PushFields {
-            id,
-            subscription: test.subscription.clone(),
-            // A test is about no message, so this is an ID that no message can have.
-            message: Identity::of_change(AccountId::new(0), Mid::default()),
-            room: None,
-            author: "chatty".into(),
-            text: "This is a test notification.".into(),
-            file: None,
-            time_ms,
-            urgency: Urgency::High,
-            urgent_round: None,
-            is_test: true,
-            occasion: None,
-            author_label: Text::default(),
-            summary: Text::default(),
-            is_call: false,
-            web_address,
-        };
-        self.outbox.push_back(push.build());
-        self.tests.insert(id, test);
-        true
     }
 
     /// Removes an ended task from the counts, and forgets its message if no other task needs it.
@@ -329,6 +256,11 @@ impl Pushes {
             self.account_tasks.values().sum::<usize>(),
             "accounts count theirs"
         );
+        let sending = self.in_flight.len() + self.tests.len() + self.pages.in_flight_count();
+        assert_eq!(self.attempts.len(), sending, "each push in flight has an attempt");
+
+        self.records.assert_invariants();
+        self.backoffs.assert_invariants();
         self.notices.assert_invariants();
         self.reminders.assert_invariants();
         self.session_alerts.assert_invariants();
@@ -348,6 +280,14 @@ pub fn rank_score(account: AccountId, server: &ServerName) -> [u8; 32] {
 pub(super) fn rank(node: &Node, account: AccountId) -> u32 {
     let own_score = rank_score(account, &node.config.me.slot);
     node.links.values().filter(|peer| rank_score(account, &peer.slot) > own_score).count() as u32
+}
+
+/// The linked servers, except those that have been silent for so long that they are probably down.
+fn responsive_peers(node: &Node) -> impl Iterator<Item = &ServerName> {
+    node.links.iter().filter_map(move |(link, peer)| {
+        let (state, _round_trip) = node.health.link(*link);
+        (state == LinkState::Up).then_some(&peer.slot)
+    })
 }
 
 /// How long this server leaves an account's pushes to the servers that rank before it.
@@ -593,11 +533,12 @@ impl Pushes {
         node: &mut Node,
         now: Now,
     ) -> Vec<Effect> {
+        let mut effects = self.fail_overdue_attempts(node, now);
         self.reminders.start_read(context.reads, node, now);
         self.start_rounds(context, node, now);
         self.decide_due(context, node, now);
         self.open_alerts.start_read(context.reads, node, now);
-        let mut effects = self.check_pages(context, node, now);
+        effects.extend(self.check_pages(context, node, now));
         effects.extend(self.take_session_alerts(context, node, now));
         effects
     }
@@ -618,15 +559,17 @@ impl Pushes {
             let Some((_, task)) = self.scheduled.pop_first() else { return };
             // The ID is only used up if the push is sent.
             let id = PushId(self.last_id + 1);
-            let decision = self.decide(context, node, node.clock.client_time_ms(now), &task, id);
+            let decision = self.decide(context, node, now, &task, id);
 
             match decision {
                 Decision::Drop => self.finish(&task),
                 Decision::Wait(delay) => _ = self.scheduled.insert((now.time + delay, task)),
-                Decision::Send(push) => {
+                Decision::Send(push, destination) => {
                     self.last_id += 1;
                     self.in_flight.insert(id, task);
-                    self.outbox.push_back(*push);
+                    let is_urgent = push.urgent_round.is_some();
+                    let purpose = if is_urgent { Purpose::Urgent } else { Purpose::Ordinary };
+                    self.start_attempt(now.time, *push, *destination, purpose);
                 }
             }
         }
@@ -640,15 +583,19 @@ impl Pushes {
         id: PushId,
         outcome: PushOutcome,
     ) -> Vec<Effect> {
-        if let Some(test) = self.tests.remove(&id) {
-            return self.on_test_sent(&test, outcome);
-        }
-        if let Some(effects) = self.on_page_sent(node, now, id, outcome) {
-            return effects;
-        }
+        // An attempt that was overdue has been counted as failed already.
+        let Some(attempt) = self.attempts.remove(&id) else { return Vec::new() };
+        let mut effects = self.learn_from(node, now, &attempt, outcome);
 
-        let Some(task) = self.in_flight.remove(&id) else { return Vec::new() };
-        self.on_task_sent(node, now, task, outcome)
+        let subscription = &attempt.destination.subscription;
+        if let Some(test) = self.tests.remove(&id) {
+            effects.extend(test.on_sent(outcome));
+        } else if let Some(task) = self.in_flight.remove(&id) {
+            effects.extend(self.on_task_sent(node, now, task, subscription.is_ntfy(), outcome));
+        } else {
+            effects.extend(self.on_page_sent(node, now, id, outcome));
+        }
+        effects
     }
 
     /// Ends a task, or schedules it again if a retry may succeed.
@@ -657,6 +604,7 @@ impl Pushes {
         node: &Node,
         now: Now,
         task: Task,
+        is_ntfy: bool,
         outcome: PushOutcome,
     ) -> Vec<Effect> {
         let now_ms = node.clock.client_time_ms(now);
@@ -667,6 +615,9 @@ impl Pushes {
         let mut retry_delay = None;
         match outcome {
             PushOutcome::Accepted => effects = self.announce_accepted(now_ms, &task),
+            // ntfy limits each server's address, so its pauses are not shared. `backoff.rs` holds
+            // the retry back for as long as this server's pause lasts.
+            PushOutcome::RetryAfter(_) if is_ntfy => retry_delay = Some(RETRY_DELAY),
             PushOutcome::RetryAfter(delay) => {
                 let delay = delay.clamp(RECHECK_DELAY, Duration::from_millis(AGE_MAX_MS));
                 let until_ms = now_ms + delay.as_millis() as u64;
@@ -691,19 +642,6 @@ impl Pushes {
                 self.scheduled.insert((now.time + delay, task));
             }
             None => self.finish(&task),
-        }
-        effects
-    }
-
-    /// Answers the request for a test notification. If it got through, tells the other servers that
-    /// the subscription works.
-    fn on_test_sent(&mut self, test: &Test, outcome: PushOutcome) -> Vec<Effect> {
-        let Test { session, request, account, .. } = *test;
-        let mut effects = vec![Effect::Respond { session, request, result: test.result(outcome) }];
-        if outcome == PushOutcome::Accepted {
-            let subscription = test.subscription.id();
-            self.pages.forget_failures(account, subscription);
-            effects.push(Effect::Broadcast(Notice::Working { subscription }.to_event(account)));
         }
         effects
     }

@@ -2,3 +2,4 @@
 
 mod alerts;
 mod push;
+mod reach;

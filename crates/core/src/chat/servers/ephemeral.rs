@@ -76,7 +76,11 @@ impl Chat {
             problems::FINDINGS_EVENT => self.problems.receive_findings(server_name, &event),
             NOTICE_EVENT => GatewayContext::new(self, node, now).on_notice(server_name, &event),
             PROFILE_EVENT => GatewayContext::new(self, node, now).on_profile(&event),
-            PUSH_EVENT => self.pushes.on_notice(node.clock.client_time_ms(now), &event),
+            PUSH_EVENT => {
+                if let Some(effect) = self.pushes.on_notice(node, now, server_name, &event) {
+                    effect.apply(self, node, now);
+                }
+            }
             _ => {
                 // A kind from a newer server.
             }
@@ -99,6 +103,7 @@ impl Chat {
             .chain(self.positions.events_for_new_link())
             .chain(self.away_statuses.events_for_new_link())
             .chain(self.pushes.notices.events_for_new_link())
+            .chain(self.pushes.records.events_for_new_link())
             .chain(self.login_cache.events_for_new_link())
             .chain(self.addresses.events_for_new_link());
 

@@ -94,12 +94,12 @@ impl Listeners {
         (origins, is_single_server)
     }
 
-    /// The origin for a hyperlink that this server, named `me`, sends in a notification. It is the
-    /// cluster's public name if there is one. Otherwise this server prefers its own address,
-    /// because it knows that it is up. The result is empty if no server has a web app.
-    pub(crate) fn link_origin(&self, me: &ServerName) -> &str {
+    /// The origin for a hyperlink in a notification that should lead to `server`. It is the
+    /// cluster's public name if there is one. Otherwise it is that server's address, or another's
+    /// if it has no suitable one. The result is empty if no server has a web app.
+    pub(crate) fn link_origin(&self, server: &ServerName) -> &str {
         let (origins, _) = self.webhook_origins();
-        let own = self.web_address(me).filter(|own| origins.contains(own));
+        let own = self.web_address(server).filter(|own| origins.contains(own));
         own.or(origins.first().copied()).unwrap_or_default()
     }
 

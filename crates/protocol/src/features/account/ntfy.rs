@@ -1,4 +1,4 @@
-//! The requests and update that set up and test an account's ntfy subscription.
+//! The requests and updates that set up and test an account's ntfy subscription.
 //!
 //! ntfy is a third-party service that notifies a phone of whatever is posted to a URL. An account
 //! can have one *subscription*: such a URL, with an optional access token. Servers use it only for
@@ -51,4 +51,26 @@ pub struct NtfyStatus {
     // allows its host.
     /// Whether it gets nothing, because its login has ended or the operator no longer allows it.
     pub has_ended: bool,
+}
+
+/// Says whether pages get through to the account's ntfy subscription. It follows each `NtfyStatus`
+/// (157), and precedes `PagingStatus` (156) if the account has ever had a subscription.
+#[update(171)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct NtfyDelivery {
+    /// Why they don't. `None` if nothing is known to be wrong, or there is no active subscription.
+    pub failure: Option<NtfyFailure>,
+}
+
+/// Why a subscription doesn't count as a way to reach its user, until a page or a test gets through.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum NtfyFailure {
+    /// ntfy refuses the topic or the access token.
+    Refused,
+    /// Two attempts in a row have failed for another reason.
+    Unreachable,
 }

@@ -12,7 +12,7 @@ use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
 
 use super::webhooks::CreateWebhook;
-use crate::features::account::ntfy::NtfyStatus;
+use crate::features::account::ntfy::{NtfyDelivery, NtfyStatus};
 use crate::features::room::webhooks::CreatedWebhook;
 use crate::types::alert::Report;
 pub use crate::types::alert::{FALLBACK_MINUTES, Fallback};
@@ -162,8 +162,8 @@ pub struct SetFallback {
 
 /// Asks who would be paged now.
 ///
-/// - Response: `PagingStatus` (156), then `Done`.
-#[request(241, Reads, response = PagingStatus)]
+/// - Response: `PagingStatus` (156), then `Done`. `NtfyDelivery` (171) may precede them.
+#[request(241, Reads, response = PagingStatus, also = NtfyDelivery)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct GetPaging {}

@@ -22,9 +22,8 @@ impl Search<'_> {
         let first_server = self.first_server();
 
         if host.paging.reaches_nobody {
-            let summary =
-                "A webhook pages a group in which nobody can be reached, and no fallback helps.";
-            let action = "Run `chatty paging status` as an administrator, which says why.";
+            let summary = "A webhook's pages reach nobody in its group, and no fallback helps.";
+            let action = "Run `chatty paging status` as an administrator, which says why. If sending to a phone fails, fix the cause, and have its user run `chatty paging test`.";
             self.add(Code::NobodyOnCall, summary.into(), action).about(first_server).grace =
                 RECONNECTION_GRACE;
         }

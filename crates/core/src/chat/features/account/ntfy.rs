@@ -9,18 +9,19 @@
 
 pub use chatty_protocol::features::account::ntfy::*;
 
-use super::push::{subscriptions, turned_off};
+use super::push::turned_off;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::notifications::push::Pushes;
+use crate::chat::notifications::push::{Destination, Pushes};
 use crate::chat::registers;
 use crate::chat::registers::values::StoredSubscription;
 use crate::chat::sessions::messages::format::require_format_7;
 use crate::chat::state::ReplicatedState;
+use crate::store::register::{Register, RegisterKey};
 use crate::text;
-use crate::types::id::AccountId;
+use crate::types::id::{AccountId, Log, ServerName};
 use crate::types::push::{Authority, ENDPOINT_BYTES_MAX, Endpoint, Subscription};
 use crate::wire::session::ErrorReason;
 
@@ -43,20 +44,43 @@ fn split_topic_url(url: &str) -> Option<(Authority, &str)> {
 
 /// The account's ntfy subscription, if its login is still valid and this server's settings allow
 /// its host.
-fn working_subscription(
+fn active_subscription(
     state: &ReplicatedState,
     pushes: &Pushes,
     account: AccountId,
-) -> Option<Subscription> {
-    subscriptions(state, account)
-        .map(|(_, subscription)| subscription)
-        .find(|subscription| subscription.is_ntfy() && pushes.allows(subscription))
+) -> Option<Destination> {
+    Destination::all(state, account).into_iter().find(|destination| {
+        destination.subscription.is_ntfy() && pushes.allows(&destination.subscription)
+    })
 }
 
 /// Whether the account has set up an ntfy subscription and not removed it. The subscription may
 /// have stopped working.
 pub(crate) fn is_set_up(state: &ReplicatedState, account: AccountId) -> bool {
     state.get(registers::push_subscription(account, SUBKEY.into())).flatten().is_some()
+}
+
+/// The server at which the account last changed its ntfy subscription.
+pub(crate) fn set_up_at(state: &ReplicatedState, account: AccountId) -> Option<&ServerName> {
+    let last_write = state.winner(&registers::push_subscription(account, SUBKEY.into()).raw())?;
+    match state.register(&RegisterKey::Log(Log::of(last_write.origin)))? {
+        Register::Log { slot, .. } => Some(slot),
+        _ => None,
+    }
+}
+
+/// Whether the user's pages get through to ntfy, or `None` if they have never had a subscription.
+pub(crate) fn delivery(
+    state: &ReplicatedState,
+    pushes: &Pushes,
+    account: AccountId,
+) -> Option<NtfyDelivery> {
+    if !state.has(registers::push_subscription(account, SUBKEY.into())) {
+        return None;
+    }
+
+    let destination = active_subscription(state, pushes, account);
+    Some(NtfyDelivery::new(destination.and_then(|destination| pushes.failure(&destination))))
 }
 
 /// What a user is shown about their subscription, or `None` if they have never had one.
@@ -72,7 +96,7 @@ pub(crate) fn status(
     };
 
     let host = split_topic_url(ntfy.url.reveal()).map(|(host, _)| host.to_string());
-    let has_ended = working_subscription(state, pushes, account).is_none();
+    let has_ended = active_subscription(state, pushes, account).is_none();
     Some(NtfyStatus::new(host, ntfy.shows_text, has_ended))
 }
 
@@ -155,9 +179,8 @@ impl FeatureHandler for TestPage {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let reason = text!("ntfy-not-set-up", "you have no working ntfy topic; set one up first");
-        let subscription =
-            working_subscription(context.state(), context.pushes(), context.account())
-                .ok_or((ErrorReason::Unknown, reason))?;
-        super::push::send_test(context, subscription)
+        let destination = active_subscription(context.state(), context.pushes(), context.account())
+            .ok_or((ErrorReason::Unknown, reason))?;
+        context.send_test_push(destination)
     }
 }

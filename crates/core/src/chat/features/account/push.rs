@@ -23,7 +23,7 @@ use crate::chat::author::Author;
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::notifications::push::Test;
+use crate::chat::notifications::push::Destination;
 use crate::chat::registers::values::StoredSubscription;
 use crate::chat::registers::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
 use crate::chat::state::{ReplicatedState, imported_direct};
@@ -230,36 +230,15 @@ impl FeatureHandler for TestPush {
         }
 
         let endpoint = &self.0;
-        let active = subscriptions(context.state(), context.account())
-            .find(|(_, subscription)| subscription.endpoint == *endpoint);
+        let active = Destination::all(context.state(), context.account())
+            .into_iter()
+            .find(|destination| destination.subscription.endpoint == *endpoint);
         let reason = text!(
             "push-not-subscribed",
             "this browser is not subscribed; turn notifications off and on"
         );
-        let (_, subscription) = active.ok_or((ErrorReason::Unknown, reason))?;
-        send_test(context, subscription)
+        context.send_test_push(active.ok_or((ErrorReason::Unknown, reason))?)
     }
-}
-
-/// Queues a test notification. The request gets no response yet: the outcome of the push answers
-/// it later.
-pub(super) fn send_test(
-    context: &mut RequestContext<'_>,
-    subscription: Subscription,
-) -> Result<(), Refusal> {
-    let test = Test {
-        session: context.id,
-        request: context.request,
-        account: context.account(),
-        subscription,
-    };
-    let now_ms = context.clock_ms();
-    let web_address = context.listeners().link_origin(context.server_name()).to_owned();
-    let is_queued = context.pushes_mut().send_test(test, now_ms, web_address);
-    if is_queued {
-        return Ok(());
-    }
-    Err((ErrorReason::Full, text!("push-test-running", "another test is in progress; try again")))
 }
 
 /// Checks that a user who turns on "notify all" can read the room. Anyone can turn it off.

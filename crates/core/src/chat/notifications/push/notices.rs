@@ -16,18 +16,23 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::records::Record;
 use super::reminders::LATE_MAX_MS;
 use super::{AGE_MAX_MS, Task};
 use crate::bugs::bug;
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Origin, RoomId};
 use crate::types::push::SubscriptionId;
-use crate::types::time::Key;
+use crate::types::time::{Hlc, Key};
 use crate::wire::frame::RawEphemeral;
 
 /// The type number of the [`RawEphemeral`] that carries a [`Notice`]. The account of that event is
 /// the user whose subscription the notice is about.
 pub(crate) const PUSH_EVENT: u16 = 8;
+
+/// The first version of the server protocol in which servers send [`Notice::Attempted`], and report
+/// the pages that their sessions have received.
+pub(super) const RECORDS_MINOR: u16 = 8;
 
 /// The maximum number of notices. Beyond it, those that expire first are dropped.
 const NOTICES_MAX: usize = 50_000;
@@ -51,6 +56,12 @@ pub(super) enum Notice {
     Paged { subscription: SubscriptionId, webhook: AccountId, key: Key, at_ms: u64 },
     /// The service has accepted a test notification. This notice expires at once.
     Working { subscription: SubscriptionId },
+    /// The subscription's record after an attempt. It is kept in `records.rs`. Version 0.5.0 can't
+    /// decode this variant or the next, and ignores them.
+    Attempted { subscription: SubscriptionId, record: Record },
+    /// The sender won't page this revision of the subscription for `wait_ms` from now, so nobody
+    /// should wait for its turn. It is kept in `backoff.rs`.
+    BackingOff { subscription: SubscriptionId, stored_at: Hlc, wait_ms: u64 },
 }
 
 /// What a notice is about. Only one notice is remembered for each subject.
@@ -69,7 +80,8 @@ enum Scope {
     Plan(Identity),
     /// The pages for one webhook's alerts in one log.
     Page(AccountId, Origin),
-    Test,
+    /// The notices that expire at once.
+    Transient,
 }
 
 impl Notice {
@@ -85,7 +97,9 @@ impl Notice {
             Self::Paged { subscription, webhook, key, .. } => {
                 (account, subscription, Scope::Page(webhook, key.origin))
             }
-            Self::Working { subscription } => (account, subscription, Scope::Test),
+            Self::Working { subscription }
+            | Self::Attempted { subscription, .. }
+            | Self::BackingOff { subscription, .. } => (account, subscription, Scope::Transient),
             Self::Reminded { subscription, message, .. } => {
                 (account, subscription, Scope::Urgent(message))
             }
@@ -99,7 +113,7 @@ impl Notice {
             Self::Planned { due_ms, .. } => due_ms.saturating_add(AGE_MAX_MS),
             Self::Reminded { time_ms, .. } => time_ms.saturating_add(LATE_MAX_MS),
             Self::Paged { at_ms, .. } => at_ms.saturating_add(AGE_MAX_MS),
-            Self::Working { .. } => 0,
+            Self::Working { .. } | Self::Attempted { .. } | Self::BackingOff { .. } => 0,
             Self::Paused { until_ms, .. } => until_ms,
         }
     }
@@ -112,7 +126,7 @@ impl Notice {
             Self::Planned { due_ms, .. } => due_ms,
             Self::Reminded { round, .. } => round as u64,
             Self::Paged { at_ms, .. } => at_ms,
-            Self::Working { .. } => 0,
+            Self::Working { .. } | Self::Attempted { .. } | Self::BackingOff { .. } => 0,
             Self::Paused { until_ms, .. } => until_ms,
         }
     }
@@ -132,6 +146,15 @@ pub(super) struct SentPage {
     pub(super) newest_alert: Key,
     /// When the page was sent, in Unix milliseconds.
     pub(super) at_ms: u64,
+}
+
+impl SentPage {
+    /// Whether the page stood for the alert with this key, which is in the same log and last began
+    /// to fire at `fired_ms`. Logs have no gaps, so a page covers every alert of the log up to its
+    /// own key, unless that alert has fired again since.
+    pub(super) const fn covers(self, alert: Key, fired_ms: u64) -> bool {
+        self.newest_alert.seq >= alert.seq && self.at_ms >= fired_ms
+    }
 }
 
 /// The notices that this server has recorded or received.
@@ -176,6 +199,16 @@ impl Notices {
         self.latest.range(all_logs).filter_map(|(_, notice)| match notice {
             Notice::Paged { key, at_ms, .. } => {
                 Some(SentPage { newest_alert: *key, at_ms: *at_ms })
+            }
+            _ => None,
+        })
+    }
+
+    /// The latest pages of all subscriptions, each with its webhook.
+    pub(super) fn all_pages(&self) -> impl Iterator<Item = (AccountId, SentPage)> {
+        self.latest.values().filter_map(|notice| match *notice {
+            Notice::Paged { webhook, key, at_ms, .. } => {
+                Some((webhook, SentPage { newest_alert: key, at_ms }))
             }
             _ => None,
         })

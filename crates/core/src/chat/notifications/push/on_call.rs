@@ -9,12 +9,13 @@ use chatty_protocol::features::account::settings::Setting;
 use chatty_protocol::features::room::paging::{Fallback, Reach};
 
 use super::Pushes;
+use super::destination::Destination;
 use super::open_alerts::Source;
+use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{Permission, Scope, check_active};
 use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::features::account::ntfy;
-use crate::chat::features::account::push::subscriptions;
 use crate::chat::features::account::settings::settings_of;
 use crate::chat::notifications::Context;
 use crate::chat::presence::Presence;
@@ -81,26 +82,27 @@ impl TeamLookup<'_> {
             return Reach::Silenced;
         }
 
-        let mut usable: Vec<_> = subscriptions(state, account)
-            .map(|(_, subscription)| subscription)
-            .filter(|subscription| self.pushes.allows(subscription))
-            .collect();
+        let mut usable = Destination::all(state, account);
+        usable.retain(|destination| self.pushes.allows(&destination.subscription));
         let has_subscription = !usable.is_empty();
-        usable.retain(|subscription| !self.pushes.pages.is_failing(account, subscription.id()));
+        usable.retain(|destination| self.pushes.failure(destination).is_none());
 
-        // The ways to reach the user come first, best first. The reasons for having none follow.
-        // ntfy is a third-party service that notifies phones.
-        if usable.iter().any(|subscription| subscription.is_ntfy()) {
+        // A session only counts for a user who has set up nothing else. Someone who relies on their
+        // phone isn't watching the tab that they have left open.
+        let has_session = self.presence.is_notified(account);
+        if usable.iter().any(|destination| destination.subscription.is_ntfy()) {
             Reach::Ntfy
         } else if !usable.is_empty() {
             Reach::Push
-        } else if self.presence.is_notified(account) {
+        } else if has_session && bug!(IdleTabHidesFailure) {
             Reach::Session
         } else if has_subscription {
             Reach::Failing
         } else if ntfy::is_set_up(state, account) {
             // The user has set up ntfy, but that subscription can no longer be used.
             Reach::NtfyEnded
+        } else if has_session {
+            Reach::Session
         } else {
             Reach::Nothing
         }

@@ -10,21 +10,26 @@
 //! Once a second, each server works out who is owed a page. It uses the open alerts, the current
 //! members of the groups, the time, and the *notices* in which servers report the pages that they
 //! have sent. So there is no leader and no stored timer. Servers take turns to send, as they do for
-//! other pushes (see `push.rs`), but each server pages its own sessions.
+//! other pushes (see `push.rs`), but each server pages its own sessions. Nobody waits for the turn
+//! of a server that has fallen silent, or has said that it is backing off (see `backoff.rs`).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use chatty_protocol::features::account::notifications::Alert;
+use chatty_protocol::features::room::paging::Reach;
 use chatty_protocol::types::push::PushFields;
 
+use super::attempts::Purpose;
+use super::destination::{Destination, Revision};
+use super::links::web_address_for;
 use super::notices::{Notice, Notices, SentPage};
 use super::on_call::{Member, OnCallTeam};
 use super::open_alerts::{OpenAlert, Source};
+use super::page_slots::{PAGES_MAX, PageSlots};
 use super::reminders::{INTERVAL_MS, LAST_ROUND};
-use super::{IN_FLIGHT_MAX, Pushes, RETRY_DELAY, rank_delay};
+use super::{Pushes, RANK_DELAY, rank_score, responsive_peers};
 use crate::bugs::bug;
-use crate::chat::features::account::push::subscriptions;
 use crate::chat::notifications::describe::{Description, describe};
 use crate::chat::notifications::{Context, Effect};
 use crate::node::Node;
@@ -36,6 +41,8 @@ use crate::wire::session::ServerState;
 
 /// How often a server checks who is owed a page.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// How soon after a page's outcome a server checks again, because other pages may wait for its slot.
+const AFTER_OUTCOME_DELAY: Duration = Duration::from_millis(100);
 /// How long a server that has just started waits, so that it has links, presence and notices.
 const START_DELAY: Duration = Duration::from_secs(5);
 /// The time between two rounds after [`LAST_ROUND`].
@@ -47,12 +54,10 @@ const REMINDER_GAP_MS: u64 = 4 * 60_000;
 /// How far in the future a notice's time may be. A later notice is ignored, so that a wrong clock
 /// can't stop the pages.
 const FUTURE_MAX_MS: u64 = 60_000;
-/// After this many failures in a row, a subscription doesn't count as a way to reach its user.
-const FAILING_FROM: u32 = 2;
-/// The most failing subscriptions that are remembered.
-const FAILURES_MAX: usize = 4096;
 /// The most characters of an alert that a page shows.
 const SUMMARY_CHARS_MAX: usize = 200;
+/// Takes the place of a subscription in the notices of pages to a user who has only sessions.
+const ANY_SESSION: SubscriptionId = SubscriptionId(u64::MAX);
 
 /// One subscription or session of one person, for one webhook's alerts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -68,8 +73,10 @@ struct Target {
 struct Turn {
     /// When this server first found that the page is owed.
     owed_since: Time,
-    /// The earliest time for an attempt. Each attempt moves it forward.
+    /// The earliest time for an attempt. Each attempt that doesn't fail moves it forward.
     not_before: Time,
+    /// The end of the delay that this server has last told the others about.
+    announced_delay: Option<Time>,
 }
 
 /// A server's state for sending pages.
@@ -83,8 +90,8 @@ pub(super) struct Pages {
     turns: BTreeMap<Target, Turn>,
     /// The pages being sent, each with the notices to broadcast once it is accepted.
     in_flight: BTreeMap<PushId, (Target, Vec<Notice>)>,
-    /// The failures in a row of each subscription, until a page or a test gets through.
-    failures: BTreeMap<(AccountId, SubscriptionId), u32>,
+    /// The webhooks with an alert whose page was overdue at the last check.
+    undelivered: BTreeSet<AccountId>,
     /// The notices of the pages that this server's sessions have received. They are not broadcast.
     session_notices: Notices,
 }
@@ -153,12 +160,8 @@ impl<'a> Summary<'a> {
         let last_page_ms = sent.iter().map(|page| page.at_ms).max().unwrap_or(0);
 
         self.logs.iter().any(|(origin, log)| {
-            // Logs have no gaps, so a page covers every alert of the log up to its key, unless one
-            // of them has fired again since.
             let page = sent.iter().find(|page| page.newest_alert.origin == *origin);
-            let covering_page = page.filter(|page| {
-                page.newest_alert.seq >= log.newest.seq && page.at_ms >= log.fired_ms
-            });
+            let covering_page = page.filter(|page| page.covers(log.newest, log.fired_ms));
 
             match covering_page {
                 _ if bug!(PageCoversUnseen) && last_page_ms >= log.round_ms => false,
@@ -233,7 +236,7 @@ impl<'a> Summary<'a> {
             urgent_round: Some(self.round(now_ms)),
             is_test: false,
             occasion: None,
-            web_address: context.listeners.link_origin(&node.config.me.slot).to_owned(),
+            web_address: web_address_for(context.state, context.listeners, node, account),
         };
         Some(push.build())
     }
@@ -254,27 +257,23 @@ impl Pages {
         self.check_at.get_or_insert(now.max(self.starts_at));
     }
 
-    /// Whether so many pages to a subscription have failed in a row that it no longer counts as a
-    /// way to reach its user.
-    pub(super) fn is_failing(&self, account: AccountId, subscription: SubscriptionId) -> bool {
-        self.failures.get(&(account, subscription)).is_some_and(|count| *count >= FAILING_FROM)
-    }
-
-    /// Forgets a subscription's failures, because some server has got through to it.
-    pub(super) fn forget_failures(&mut self, account: AccountId, subscription: SubscriptionId) {
-        self.failures.remove(&(account, subscription));
-    }
-
-    /// Forgets the failures of all of an account's subscriptions, because the user changed them.
-    pub(super) fn forget_all_failures(&mut self, account: AccountId) {
-        self.failures.retain(|(user, _), _| *user != account);
+    pub(super) fn in_flight_count(&self) -> usize {
+        self.in_flight.len()
     }
 
     pub(super) fn assert_invariants(&self) {
-        assert!(self.in_flight.len() <= IN_FLIGHT_MAX, "too many pages are being sent");
-        assert!(self.failures.len() <= FAILURES_MAX, "failing subscriptions exceed their limit");
+        assert!(self.in_flight.len() <= PAGES_MAX, "too many pages are being sent");
         self.session_notices.assert_invariants();
     }
+}
+
+/// A page that a check has decided to send to a subscription.
+struct PushPage {
+    target: Target,
+    destination: Destination,
+    push: Push,
+    /// The notices to broadcast once it is accepted.
+    notices: Vec<Notice>,
 }
 
 /// One check of who is owed a page. It only reads the server's state, and collects results that
@@ -287,10 +286,14 @@ struct Check<'a> {
     now_ms: u64,
     /// The subscriptions that are still or newly owed a page. This replaces [`Pages::turns`].
     turns: BTreeMap<Target, Turn>,
-    /// The pages to send to subscriptions, each with its notices.
-    push_pages: Vec<(Target, Push, Vec<Notice>)>,
-    /// The pages to send to connected sessions, each with its notices.
-    session_pages: Vec<(Target, Effect, Vec<Notice>)>,
+    slots: PageSlots,
+    push_pages: Vec<PushPage>,
+    /// The notices of the pages to this server's sessions, each with its user.
+    session_notices: Vec<(AccountId, Notice)>,
+    /// The notices for the other servers, each with its user.
+    announcements: Vec<(AccountId, Notice)>,
+    /// The pages to send to connected sessions.
+    session_pages: Vec<Effect>,
 }
 
 impl Check<'_> {
@@ -325,63 +328,137 @@ impl Check<'_> {
         }
 
         let account = member.account;
-        let target_for = |subscription| Target { account, subscription, webhook: source.webhook };
-        for (_, subscription) in subscriptions(self.context.state, account) {
-            let target = target_for(subscription.id());
-            if self.pushes.allows(&subscription)
+        for destination in Destination::all(self.context.state, account) {
+            let subscription = destination.revision.subscription;
+            let target = Target { account, subscription, webhook: source.webhook };
+            if self.pushes.allows(&destination.subscription)
                 && summary.is_owed(target, &self.pushes.notices, self.now_ms)
             {
-                self.take_turn(target, subscription, summary);
+                self.take_turn(target, destination, summary);
             }
         }
 
-        for session in self.context.activity.paged_sessions_of(account) {
-            let target = target_for(SubscriptionId(session.0));
-            if summary.is_owed(target, &self.pushes.pages.session_notices, self.now_ms)
-                && summary.can_show(self.context, self.node)
-            {
-                let room = self.context.state.name(source.room).map(str::to_owned);
-                // `Alert` is the protocol's name for any notification to a session.
-                let alert =
-                    Alert::new(summary.newest.line.clone(), room, summary.round(self.now_ms));
-                let effect = Effect::Alert { sessions: vec![session], alert };
-                self.session_pages.push((target, effect, summary.notices(target, self.now_ms)));
-            }
+        if summary.can_show(self.context, self.node) {
+            self.check_sessions(member, source, summary);
         }
     }
 
+    /// Pages a member's sessions at this server, if they are owed a page.
+    fn check_sessions(&mut self, member: Member, source: Source<'_>, summary: &Summary<'_>) {
+        let account = member.account;
+        let now_ms = self.now_ms;
+        let sent = &self.pushes.pages.session_notices;
+
+        // A page to a session only counts as delivered if that is how its user is reached. The other
+        // servers are then told, so that their `health` agrees.
+        let any_session = Target { account, subscription: ANY_SESSION, webhook: source.webhook };
+        let is_report_owed =
+            member.reach == Reach::Session && summary.is_owed(any_session, sent, now_ms);
+
+        let mut sessions = Vec::new();
+        for session in self.context.activity.paged_sessions_of(account) {
+            let target = Target { subscription: SubscriptionId(session.0), ..any_session };
+            if is_report_owed || summary.is_owed(target, sent, now_ms) {
+                sessions.push(session);
+                for notice in summary.notices(target, now_ms) {
+                    self.session_notices.push((account, notice));
+                }
+            }
+        }
+        if sessions.is_empty() {
+            return;
+        }
+
+        if is_report_owed {
+            for notice in summary.notices(any_session, now_ms) {
+                self.session_notices.push((account, notice));
+                self.announcements.push((account, notice));
+            }
+        }
+
+        let room = self.context.state.name(source.room).map(str::to_owned);
+        // `Alert` is the protocol's name for any notification to a session.
+        let alert = Alert::new(summary.newest.line.clone(), room, summary.round(now_ms));
+        self.session_pages.push(Effect::Alert { sessions, alert });
+    }
+
     /// Notes that a subscription is owed a page, and builds the page if it is this server's turn.
-    fn take_turn(&mut self, target: Target, subscription: Subscription, summary: &Summary<'_>) {
-        let pages = &self.pushes.pages;
-        let new_turn = Turn { owed_since: self.now, not_before: self.now };
+    fn take_turn(&mut self, target: Target, destination: Destination, summary: &Summary<'_>) {
+        let Pushes { pages, backoffs, .. } = self.pushes;
+        let revision = destination.revision;
+        let new_turn = Turn { owed_since: self.now, not_before: self.now, announced_delay: None };
         let mut turn = pages.turns.get(&target).copied().unwrap_or(new_turn);
+
+        // A test or a new token ends the delays of all servers at once. They must then take turns
+        // again, or each of them would send the page.
+        let delayed_until = backoffs.until(&destination, self.now);
+        if delayed_until.is_none() && turn.announced_delay.is_some_and(|until| until > self.now) {
+            turn = new_turn;
+        }
 
         // Even the first server waits for one check, so that the first page of a storm of alerts
         // can say how many there are.
-        let turn_at = turn.owed_since + CHECK_INTERVAL + rank_delay(self.node, target.account);
-        let has_space = pages.in_flight.len() + self.push_pages.len() < IN_FLIGHT_MAX;
-        if self.now >= turn_at.max(turn.not_before) && has_space {
-            // The pages of this check get consecutive IDs after the last one that was used.
-            let id = PushId(self.pushes.last_id + 1 + self.push_pages.len() as u64);
-            let push = summary.build_push(
-                self.context,
-                self.node,
-                self.now_ms,
-                target.account,
-                subscription,
-                id,
-            );
-            if let Some(push) = push {
-                self.push_pages.push((target, push, summary.notices(target, self.now_ms)));
+        let turn_at = turn.owed_since + CHECK_INTERVAL + self.rank_delay(revision);
+        let has_space = self.slots.has_space(&destination, backoffs.has_failed(revision));
+
+        if let Some(until) = delayed_until {
+            if turn.announced_delay != Some(until) {
+                turn.announced_delay = Some(until);
+                self.announce_delay(revision, until);
             }
-            // Don't send the page again while its outcome is unknown.
+        } else if self.now >= turn_at.max(turn.not_before) && has_space {
+            self.queue_page(target, destination, summary);
+            // This limits the repeats if the page stays owed, as it can after a wrong clock.
             turn.not_before = self.now + Duration::from_millis(NEW_ALERT_GAP_MS);
         }
         self.turns.insert(target, turn);
     }
+
+    /// How long this server leaves a subscription's page to the servers that rank before it. Only
+    /// those count that are likely to send it.
+    fn rank_delay(&self, revision: Revision) -> Duration {
+        let own_score = rank_score(revision.account, &self.node.config.me.slot);
+        let earlier_servers = responsive_peers(self.node).filter(|peer| {
+            rank_score(revision.account, peer) > own_score
+                && !self.pushes.backoffs.is_peer_backing_off(self.now, revision, peer)
+        });
+        let rank = earlier_servers.count() as u32;
+        if bug!(PushUnranked) { Duration::ZERO } else { RANK_DELAY * rank }
+    }
+
+    /// Tells the other servers not to wait for this one before `until`.
+    fn announce_delay(&mut self, revision: Revision, until: Time) {
+        let Revision { account, subscription, stored_at } = revision;
+        let wait_ms = until.since(self.now).as_millis() as u64;
+        self.announcements.push((account, Notice::BackingOff { subscription, stored_at, wait_ms }));
+    }
+
+    fn queue_page(&mut self, target: Target, destination: Destination, summary: &Summary<'_>) {
+        // The pages of this check get consecutive IDs after the last one that was used.
+        let id = PushId(self.pushes.last_id + 1 + self.push_pages.len() as u64);
+        let subscription = destination.subscription.clone();
+        let push = summary.build_push(
+            self.context,
+            self.node,
+            self.now_ms,
+            target.account,
+            subscription,
+            id,
+        );
+        let Some(push) = push else { return };
+
+        self.slots.take(&destination);
+        let notices = summary.notices(target, self.now_ms);
+        self.push_pages.push(PushPage { target, destination, push, notices });
+    }
 }
 
 impl Pushes {
+    /// Whether a webhook has an open alert for which nobody has got a page in time.
+    pub(crate) fn has_undelivered_alert(&self, webhook: AccountId) -> bool {
+        self.pages.undelivered.contains(&webhook)
+    }
+
     /// Sends the pages that are owed, if it is time to check.
     pub(super) fn check_pages(
         &mut self,
@@ -397,6 +474,11 @@ impl Pushes {
         self.open_alerts.expire(context.state, now.time, now_ms);
         self.pages.check_at = (!self.open_alerts.is_empty()).then(|| now.time + CHECK_INTERVAL);
 
+        // If all servers have restarted, the notices are lost, and the pages must first go out again.
+        if now.time >= self.pages.starts_at + RANK_DELAY {
+            self.pages.undelivered = self.find_undelivered(context, node, now_ms);
+        }
+
         // A server that is catching up may still lack acknowledgements, and changes of the groups.
         if node.state() == ServerState::CatchingUp {
             return Vec::new();
@@ -409,70 +491,68 @@ impl Pushes {
             now: now.time,
             now_ms,
             turns: BTreeMap::new(),
+            slots: PageSlots::in_use(self),
             push_pages: Vec::new(),
+            session_notices: Vec::new(),
+            announcements: Vec::new(),
             session_pages: Vec::new(),
         };
         for (source, alerts) in self.open_alerts.by_webhook() {
             check.check_webhook(source, &alerts);
         }
 
-        let Check { turns, push_pages, session_pages, .. } = check;
+        let Check { turns, push_pages, session_notices, announcements, session_pages, .. } = check;
         self.pages.turns = turns;
-        for (target, push, notices) in push_pages {
+        for PushPage { target, destination, push, notices } in push_pages {
             self.last_id = self.last_id.max(push.id.0);
             self.pages.in_flight.insert(push.id, (target, notices));
-            self.outbox.push_back(push);
+            self.start_attempt(now.time, push, destination, Purpose::Page);
         }
 
-        let mut effects = Vec::with_capacity(session_pages.len());
-        for (target, effect, notices) in session_pages {
-            for notice in notices {
-                self.pages.session_notices.record(now_ms, target.account, notice);
-            }
-            effects.push(effect);
+        for (account, notice) in session_notices {
+            self.pages.session_notices.record(now_ms, account, notice);
+        }
+
+        let mut effects = session_pages;
+        for (account, notice) in announcements {
+            effects.push(self.announce_page_notice(now_ms, account, notice));
         }
         effects
     }
 
-    /// Handles the result of sending a push. Returns `None` if the push was not a page.
+    /// Records a notice on this server, and returns the effect that sends it to the others.
+    fn announce_page_notice(&mut self, now_ms: u64, account: AccountId, notice: Notice) -> Effect {
+        self.notices.record(now_ms, account, notice);
+        Effect::Broadcast(notice.to_event(account))
+    }
+
+    /// Handles the result of sending a page.
     pub(super) fn on_page_sent(
         &mut self,
         node: &Node,
         now: Now,
         id: PushId,
         outcome: PushOutcome,
-    ) -> Option<Vec<Effect>> {
-        let (target, notices) = self.pages.in_flight.remove(&id)?;
+    ) -> Vec<Effect> {
+        let Some((target, notices)) = self.pages.in_flight.remove(&id) else { return Vec::new() };
         let Target { account, subscription, .. } = target;
-        let retry_delay = match outcome {
-            PushOutcome::Accepted => {
-                self.pages.forget_failures(account, subscription);
-                let now_ms = node.clock.client_time_ms(now);
-                let announce = |notice: Notice| {
-                    self.notices.record(now_ms, account, notice);
-                    Effect::Broadcast(notice.to_event(account))
-                };
-                return Some(notices.into_iter().map(announce).collect());
-            }
-            PushOutcome::Gone => {
-                return Some(vec![Effect::EndSubscription { account, subscription }]);
-            }
-            PushOutcome::RetryAfter(delay) => {
-                delay.clamp(CHECK_INTERVAL, Duration::from_millis(INTERVAL_MS))
-            }
-            _ => RETRY_DELAY,
-        };
+        self.pages.check_at = self.pages.check_at.map(|at| at.min(now.time + AFTER_OUTCOME_DELAY));
 
+        if outcome == PushOutcome::Accepted {
+            let now_ms = node.clock.client_time_ms(now);
+            let announce = |notice| self.announce_page_notice(now_ms, account, notice);
+            return notices.into_iter().map(announce).collect();
+        }
+
+        // From here on, the subscription's delay decides when the page is tried again.
         if let Some(turn) = self.pages.turns.get_mut(&target) {
-            turn.not_before = now.time + retry_delay;
+            turn.not_before = now.time;
         }
 
-        if self.pages.failures.len() >= FAILURES_MAX {
-            self.pages.failures.pop_first();
+        if outcome == PushOutcome::Gone {
+            return vec![Effect::EndSubscription { account, subscription }];
         }
-        let failures = self.pages.failures.entry((account, subscription)).or_default();
-        *failures = failures.saturating_add(1);
-        Some(Vec::new())
+        Vec::new()
     }
 }
 

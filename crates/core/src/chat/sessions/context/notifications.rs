@@ -13,8 +13,8 @@ use crate::chat::history::positions::{self, PositionKey, Positions};
 use crate::chat::history::read_markers::ReadMarkers;
 use crate::chat::notifications::activity::{self, NewFlag};
 use crate::chat::notifications::email::Emails;
-use crate::chat::notifications::push::Pushes;
 use crate::chat::notifications::push::on_call::OnCallTeam;
+use crate::chat::notifications::push::{Destination, Pushes, Test};
 use crate::chat::registers::values::Position;
 use crate::chat::sessions::gateway::replay;
 use crate::chat::state::Refusal;
@@ -31,6 +31,14 @@ impl RequestContext<'_> {
     /// Like [`Self::pushes`], for changing that state.
     pub(crate) const fn pushes_mut(&mut self) -> &mut Pushes {
         &mut self.chat.pushes
+    }
+
+    /// Queues a test notification. The request gets no response yet: the outcome of the push
+    /// answers it later.
+    pub(crate) fn send_test_push(&mut self, destination: Destination) -> Result<(), Refusal> {
+        let test = Test { session: self.id, request: self.request, destination };
+        let chat = &mut *self.chat;
+        chat.pushes.send_test(&chat.state, &chat.listeners, self.node, self.now, test)
     }
 
     /// Holds back emails until this server's writes so far are on its disk, and returns the state

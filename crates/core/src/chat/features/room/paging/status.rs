@@ -11,7 +11,7 @@ use super::{GetPaging, OnCall, PagingProblem, PagingStatus, PagingWebhook, Pagin
 use crate::chat::access::Permission;
 use crate::chat::features::account::ntfy;
 use crate::chat::features::room::webhooks::{StoredWebhook, pay_scan};
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::notifications::push::on_call::{Member, OnCallTeam};
 use crate::chat::state::ReplicatedState;
@@ -25,7 +25,8 @@ const UNACKNOWLEDGED_MAX_MS: u64 = 30 * 60_000;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PagingHealth {
-    /// Whether a paging webhook or an open alert reaches nobody.
+    /// Whether a paging webhook or an open alert reaches nobody, or nobody has got a page for an
+    /// alert in time.
     pub reaches_nobody: bool,
     /// Whether an alert has been open for over 30 minutes.
     pub has_unacknowledged: bool,
@@ -34,7 +35,7 @@ pub struct PagingHealth {
 }
 
 /// The first problem that keeps a webhook's alerts from paging `group`, if there is any.
-/// `reaches_nobody` says that no member of its team can be reached.
+/// `reaches_nobody` says that no member of its team can be reached, or that a page is overdue.
 fn problem(
     state: &ReplicatedState,
     now_ms: u64,
@@ -75,7 +76,8 @@ pub(crate) fn health(chat: &Chat, now_ms: u64) -> PagingHealth {
     // Open alerts are checked separately, because they go on paging after their webhook is revoked.
     for (source, alerts) in chat.pushes.open_alerts.by_webhook() {
         let team = OnCallTeam::of(chat, now_ms, source.room, source.webhook, source.group);
-        health.reaches_nobody |= team.reaches_nobody();
+        health.reaches_nobody |=
+            team.reaches_nobody() || chat.pushes.has_undelivered_alert(source.webhook);
         health.has_unacknowledged |= alerts
             .iter()
             .any(|alert| now_ms.saturating_sub(alert.content.fired_ms) >= UNACKNOWLEDGED_MAX_MS);
@@ -125,7 +127,8 @@ fn describe(
     }
 
     let team = context.on_call_team(webhook.room, webhook.account, group);
-    let reaches_nobody = team.reaches_nobody();
+    let reaches_nobody =
+        team.reaches_nobody() || context.pushes().has_undelivered_alert(webhook.account);
     let can_read = context.authorize(webhook.room, Permission::Read).is_ok();
     // The only lower rank is that of external members, who are limited to certain rooms.
     let is_full_member = rank >= ChatRank::Member;
@@ -195,6 +198,10 @@ impl FeatureHandler for GetPaging {
                     status.fallbacks.push((group.to_owned(), fallback));
                 }
             }
+        }
+
+        if let Some(delivery) = ntfy::delivery(state, context.pushes(), context.account()) {
+            context.answer(delivery.to_item());
         }
         context.respond::<Self>(&status);
         Ok(())

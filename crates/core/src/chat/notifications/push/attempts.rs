@@ -1,0 +1,213 @@
+//! Follows each push until its outcome is known, and learns from that outcome: whether the
+//! subscription works (`records.rs`), and how long to leave it alone (`backoff.rs`). It also handles
+//! what other servers report about their attempts.
+
+use std::time::Duration;
+
+use chatty_protocol::features::account::ntfy::NtfyFailure;
+
+use super::Pushes;
+use super::backoff::is_refusal;
+use super::destination::{Destination, Revision};
+use super::notices::{Notice, RECORDS_MINOR};
+use super::records::Record;
+use crate::chat::notifications::Effect;
+use crate::node::Node;
+use crate::types::id::{AccountId, ServerName};
+use crate::types::push::{Push, PushId, PushOutcome, SubscriptionId};
+use crate::types::time::{Now, Time};
+use crate::wire::frame::RawEphemeral;
+
+/// An attempt without an outcome counts as failed after this long. The driver gives up much sooner,
+/// but `health` must not depend on that.
+const OUTCOME_WAIT_MAX: Duration = Duration::from_secs(20);
+
+/// Why a push is sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Purpose {
+    Page,
+    Test,
+    Urgent,
+    /// Any other push. Its failure doesn't count against the subscription.
+    Ordinary,
+}
+
+/// A push whose outcome is not known yet.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Attempt {
+    pub(super) destination: Destination,
+    pub(super) purpose: Purpose,
+    started_at: Time,
+    /// Whether the driver has taken the push.
+    is_taken: bool,
+    /// The subscription's last success when the attempt started, in Unix milliseconds.
+    known_success_ms: u64,
+}
+
+impl Attempt {
+    /// When the attempt counts as failed, if it has such a limit.
+    fn deadline(&self) -> Option<Time> {
+        let has_limit = self.is_taken && self.purpose != Purpose::Ordinary;
+        has_limit.then(|| self.started_at + OUTCOME_WAIT_MAX)
+    }
+}
+
+impl Pushes {
+    /// Why a subscription doesn't count as a way to reach its user, or `None` if it does.
+    pub(crate) fn failure(&self, destination: &Destination) -> Option<NtfyFailure> {
+        self.records.get(destination.revision).failure()
+    }
+
+    /// Queues a push for the driver.
+    pub(super) fn start_attempt(
+        &mut self,
+        now: Time,
+        push: Push,
+        destination: Destination,
+        purpose: Purpose,
+    ) {
+        let known_success_ms = self.records.get(destination.revision).succeeded_ms();
+        let attempt =
+            Attempt { destination, purpose, started_at: now, is_taken: false, known_success_ms };
+        self.attempts.insert(push.id, attempt);
+        self.outbox.push_back(push);
+    }
+
+    /// Takes the next push for the driver to send.
+    pub(crate) fn poll(&mut self) -> Option<Push> {
+        let push = self.outbox.pop_front()?;
+        if let Some(attempt) = self.attempts.get_mut(&push.id) {
+            attempt.is_taken = true;
+        }
+        Some(push)
+    }
+
+    pub(super) fn is_sending_to(&self, revision: Revision) -> bool {
+        self.attempts.values().any(|attempt| attempt.destination.revision == revision)
+    }
+
+    /// When [`Self::fail_overdue_attempts`] next has something to do.
+    pub(super) fn next_attempt_deadline(&self) -> Option<Time> {
+        // IDs grow with time, so the first deadline is the earliest.
+        self.attempts.values().find_map(Attempt::deadline)
+    }
+
+    pub(super) fn fail_overdue_attempts(&mut self, node: &Node, now: Now) -> Vec<Effect> {
+        let overdue: Vec<PushId> = self
+            .attempts
+            .iter()
+            .filter(|(_, attempt)| attempt.deadline().is_some_and(|at| at <= now.time))
+            .map(|(id, _)| *id)
+            .collect();
+        overdue
+            .into_iter()
+            .flat_map(|id| self.on_sent(node, now, id, PushOutcome::Failed))
+            .collect()
+    }
+
+    /// Learns from the outcome of an attempt, and tells the other servers.
+    pub(super) fn learn_from(
+        &mut self,
+        node: &Node,
+        now: Now,
+        attempt: &Attempt,
+        outcome: PushOutcome,
+    ) -> Vec<Effect> {
+        let revision = attempt.destination.revision;
+        let known = self.records.get(revision);
+        let is_ordinary = attempt.purpose == Purpose::Ordinary;
+
+        let record = if outcome == PushOutcome::Accepted {
+            self.backoffs.on_success(revision);
+            // Ordinary pushes are too many to report, unless they end a series of failures.
+            if is_ordinary && !known.has_failures() {
+                return Vec::new();
+            }
+            known.after_success(node.clock.client_time_ms(now))
+        } else if is_ordinary {
+            self.backoffs.mark_failed(revision);
+            return Vec::new();
+        } else {
+            self.backoffs.on_failure(now.time, &attempt.destination, outcome);
+            // While this attempt hung, another one got through.
+            if known.succeeded_ms() > attempt.known_success_ms {
+                return Vec::new();
+            }
+            known.after_failure(is_refusal(outcome))
+        };
+
+        let Revision { account, subscription, .. } = revision;
+        let broadcast = record.to_event(account, subscription).map(Effect::Broadcast);
+        let for_user = self.merge_record(account, subscription, record);
+        broadcast.into_iter().chain(for_user).collect()
+    }
+
+    /// Applies a record from this server or another. If the subscription has begun or ceased to be
+    /// failing, returns the effect that tells its user.
+    fn merge_record(
+        &mut self,
+        account: AccountId,
+        subscription: SubscriptionId,
+        record: Record,
+    ) -> Option<Effect> {
+        let revision = Revision { account, subscription, stored_at: record.stored_at };
+        let before = self.records.get(revision);
+        self.records.merge(account, subscription, record);
+        let after = self.records.get(revision);
+
+        if after.succeeded_ms() > before.succeeded_ms() {
+            self.backoffs.on_success(revision);
+        }
+        (after.failure() != before.failure()).then_some(Effect::UpdateAccount(account))
+    }
+
+    /// Handles a notice from the server `sender`.
+    pub(crate) fn on_notice(
+        &mut self,
+        node: &Node,
+        now: Now,
+        sender: &ServerName,
+        event: &RawEphemeral,
+    ) -> Option<Effect> {
+        let notice: Notice = postcard::from_bytes(&event.what).ok()?;
+        let account = event.account;
+        match notice {
+            Notice::Attempted { subscription, record } => {
+                self.merge_record(account, subscription, record)
+            }
+            Notice::BackingOff { subscription, stored_at, wait_ms } => {
+                let revision = Revision { account, subscription, stored_at };
+                let wait = Duration::from_millis(wait_ms);
+                self.backoffs.on_peer_backing_off(now.time, revision, sender, wait);
+                None
+            }
+            _ => {
+                self.notices.record(node.clock.client_time_ms(now), account, notice);
+                let is_sender_old = node
+                    .links
+                    .values()
+                    .any(|peer| peer.slot == *sender && peer.minor < RECORDS_MINOR);
+                if is_sender_old { self.infer_success(account, notice) } else { None }
+            }
+        }
+    }
+
+    /// Ends a subscription's failures if a notice shows that a page or a test has got through. This
+    /// is for the notices of servers that send no records.
+    fn infer_success(&mut self, account: AccountId, notice: Notice) -> Option<Effect> {
+        let (subscription, paged_ms) = match notice {
+            Notice::Paged { subscription, at_ms, .. } => (subscription, Some(at_ms)),
+            Notice::Working { subscription } => (subscription, None),
+            _ => return None,
+        };
+
+        // Notices of pages are repeated to new links, so this one may be known already.
+        let known = self.records.latest(account, subscription)?;
+        if paged_ms.is_some_and(|at_ms| at_ms <= known.succeeded_ms()) {
+            return None;
+        }
+
+        // This server's clock is not used, so that all servers arrive at the same record.
+        self.merge_record(account, subscription, known.after_success(paged_ms.unwrap_or(0)))
+    }
+}
