@@ -81,7 +81,7 @@ pub use identity::{IdentitySummary, OfferedIdentity};
 pub use invitation::{ChatSummary, InvitationSummary};
 pub use message::{ComposerMode, Focus, MessageStatus, Quote, ReactionSummary, Thread};
 pub use paging::{
-    AlertCard, AlertState, Fallback, NotifiedMessage, NtfyStatus, OnCall, PagingAction,
+    AlertCard, AlertState, Fallback, NotifiedMessage, NtfyFailure, NtfyStatus, OnCall, PagingAction,
     PagingProblem, PagingState, PagingWebhook, Reach,
 };
 pub use people::{

@@ -22,7 +22,9 @@ pub(crate) mod warnings;
 use std::time::Duration;
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::account::ntfy::{Ntfy, NtfyStatus, SetNtfy, TestPage};
+use chatty_protocol::features::account::ntfy::{
+    Ntfy, NtfyDelivery, NtfyFailure, NtfyStatus, SetNtfy, TestPage,
+};
 use chatty_protocol::features::room::paging::{
     GetPaging, PagingWebhook, RevokePagingWebhook, SetFallback,
 };
@@ -32,11 +34,12 @@ use chatty_protocol::time::Time;
 use chatty_protocol::types::strings::name::fold;
 
 use crate::conversations::Conversations;
-use crate::model::{PagingAction, PagingState, RequestStatus};
+use crate::model::{EntryKind, PagingAction, PagingState, RequestStatus};
 use crate::paging::acknowledge_all::AcknowledgeAll;
 use crate::paging::notified::NotifiedMessages;
 use crate::requests::RequestPurpose;
 use crate::session::{NO_CONVERSATION, Session};
+use crate::tr;
 use crate::translation::translate;
 
 /// How often the settings are loaded while an open alert is on screen. Servers don't report who can
@@ -53,6 +56,9 @@ pub(crate) struct Paging {
     /// The earliest time at which an alert on screen makes the settings load again.
     refresh_at: Time,
     shows_open_alert: bool,
+    /// Whether the front end itself shows that the user's phone gets no pages. If not, the view adds
+    /// a note to the timeline.
+    pub(crate) has_banner: bool,
     pub(crate) notified: NotifiedMessages,
     pub(crate) acknowledge_all: AcknowledgeAll,
 }
@@ -81,6 +87,33 @@ impl Paging {
             self.refresh_at = session.now() + REFRESH_INTERVAL;
             session.load(&GetPaging::default());
         }
+    }
+
+    /// Forgets what belongs to the account.
+    pub(crate) fn reset(&mut self) {
+        *self = Self { has_banner: self.has_banner, ..Self::default() };
+    }
+
+    /// Records whether the user's pages get through to ntfy, and tells them if that has changed.
+    pub(crate) fn on_delivery(
+        &mut self,
+        delivery: NtfyDelivery,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let previous = std::mem::replace(&mut self.state.ntfy_failure, delivery.failure);
+        if previous == delivery.failure || self.has_banner {
+            return;
+        }
+
+        let NtfyStatus { host, has_ended, .. } = &self.state.ntfy;
+        let (kind, text) = match delivery.failure {
+            Some(failure) => (EntryKind::Error, describe_failure(failure)),
+            // The failures have only ended because the subscription has.
+            None if host.is_none() || *has_ended => return,
+            None => (EntryKind::Info, tr!("view-ntfy-working", "Your pages go to ntfy again.")),
+        };
+        conversations.show_in_active(kind, text, session);
     }
 
     /// Handles an update if it is about paging, and returns whether it was.
@@ -157,4 +190,18 @@ impl Paging {
 /// Whether a webhook posts in the room with this name.
 fn is_in_room(webhook: &PagingWebhook, room: &str) -> bool {
     webhook.room.as_deref().is_some_and(|name| fold(name) == fold(room))
+}
+
+/// Says why the user's phone gets no pages, and what to do about it in a terminal.
+fn describe_failure(failure: NtfyFailure) -> String {
+    match failure {
+        NtfyFailure::Refused => tr!(
+            "view-ntfy-refused",
+            "ntfy refuses your pages. Run “chatty paging ntfy” with a valid topic and access token, and then “chatty paging test”."
+        ),
+        _ => tr!(
+            "view-ntfy-unreachable",
+            "Your pages don't get through to ntfy. Run “chatty paging test”, and tell the operator if that fails."
+        ),
+    }
 }

@@ -214,6 +214,7 @@ impl Machine {
             .with_all_except(&[])
             .with_prompts()
             .with_forms()
+            .with_paging_banner()
             .completing_markup()
             .with_offline_data(&offline);
 

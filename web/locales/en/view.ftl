@@ -8,6 +8,9 @@ view-all-users =
     People in this chat:
     { $list }
 view-you-are-owner = You now own this chat. Invite people to get started.
+view-ntfy-refused = ntfy refuses your pages. Run “chatty paging ntfy” with a valid topic and access token, and then “chatty paging test”.
+view-ntfy-unreachable = Your pages don't get through to ntfy. Run “chatty paging test”, and tell the operator if that fails.
+view-ntfy-working = Your pages go to ntfy again.
 view-link-needs-number = Enter a number of people, for example /link 4
 view-user-suspended = Suspended { $nick }. Their messages remain.
 view-new-owner = { $nick } now owns the chat.

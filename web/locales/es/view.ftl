@@ -3,6 +3,9 @@ view-all-users =
     Personas de este chat:
     { $list }
 view-you-are-owner = Este chat ya es tuyo. Invita a otras personas para empezar.
+view-ntfy-refused = ntfy rechaza tus avisos. Ejecuta «chatty paging ntfy» con un tema y un token de acceso válidos, y después «chatty paging test».
+view-ntfy-unreachable = Tus avisos no llegan a ntfy. Ejecuta «chatty paging test» y, si falla, informa al operador.
+view-ntfy-working = Tus avisos vuelven a enviarse a ntfy.
 view-link-needs-number = Indica un número de personas, por ejemplo /link 4
 view-user-suspended = Suspendiste a { $nick }. Sus mensajes se conservan.
 view-new-owner = El chat ahora pertenece a { $nick }.

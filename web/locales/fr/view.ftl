@@ -3,6 +3,9 @@ view-all-users =
     Personnes dans ce chat :
     { $list }
 view-you-are-owner = Vous êtes désormais propriétaire de ce chat. Invitez des personnes pour commencer.
+view-ntfy-refused = ntfy refuse vos alertes. Lancez « chatty paging ntfy » avec un sujet et un jeton d’accès valides, puis « chatty paging test ».
+view-ntfy-unreachable = Vos alertes ne parviennent pas à ntfy. Lancez « chatty paging test », et prévenez l’opérateur si cela échoue.
+view-ntfy-working = Vos alertes sont de nouveau envoyées à ntfy.
 view-link-needs-number = Indiquez un nombre de personnes, par exemple /link 4
 view-user-suspended = Le compte { $nick } est suspendu. Ses messages sont conservés.
 view-new-owner = { $nick } est désormais propriétaire du chat.

@@ -105,6 +105,7 @@ function initialState(): State {
       fallbacks: [],
       notified: [],
       ntfy: { host: null, shows_text: false, has_ended: false },
+      ntfy_failure: null,
       status: "idle",
     },
     user_groups: { names: [], groups: [], status: "idle" },

@@ -7,7 +7,9 @@
 //! A user can receive their pages through ntfy, a notification service with its own phone apps.
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::account::ntfy::{Ntfy, SetNtfy, TestPage};
+use chatty_protocol::features::account::ntfy::{
+    Ntfy, NtfyDelivery, NtfyFailure, SetNtfy, TestPage,
+};
 use chatty_protocol::features::room::paging::{
     AcknowledgeAlerts, CreatePagingWebhook, Fallback, GetPaging, PagingStatus, RevokePagingWebhook,
     SetFallback,
@@ -62,6 +64,16 @@ impl Chat {
     /// See [`Failure`].
     pub async fn paging(&self) -> Result<PagingStatus, Failure> {
         self.query(GetPaging::default()).await
+    }
+
+    /// Returns why pages don't get through to the user's ntfy subscription. `None` if nothing is
+    /// known to be wrong, or if the server is too old to say.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn ntfy_failure(&self) -> Result<Option<NtfyFailure>, Failure> {
+        let delivery: Option<NtfyDelivery> = self.query_extra(GetPaging::default()).await?;
+        Ok(delivery.and_then(|delivery| delivery.failure))
     }
 
     /// Acknowledges all open alerts of a room.

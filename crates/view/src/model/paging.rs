@@ -8,7 +8,7 @@
 //! A timeline entry shows an alert as an [`AlertCard`]. The settings are in [`PagingState`], and
 //! [`PagingAction`]s change them.
 
-pub use chatty_protocol::features::account::ntfy::NtfyStatus;
+pub use chatty_protocol::features::account::ntfy::{NtfyFailure, NtfyStatus};
 pub use chatty_protocol::features::room::paging::{
     Fallback, OnCall, PagingProblem, PagingWebhook, Reach,
 };
@@ -82,6 +82,8 @@ pub struct PagingState {
     pub fallbacks: Vec<(String, Fallback)>,
     /// The user's ntfy subscription.
     pub ntfy: NtfyStatus,
+    /// Why pages don't get through to it, if they don't.
+    pub ntfy_failure: Option<NtfyFailure>,
     /// The status of the latest change or test.
     pub status: RequestStatus,
     /// What has become of the latest urgent notifications, oldest first.

@@ -2,8 +2,9 @@
 //!
 //! [`View::new`] starts with all of them off, so that a front end never gets a feature that it
 //! can't show. Most parts are a [`Capability`], and [`View::with_all_except`] turns those on
-//! together. [`View::with_prompts`], [`View::with_forms`] and [`View::completing_markup`] are not
-//! capabilities: a front end that wants one of them has to call it.
+//! together. [`View::with_prompts`], [`View::with_forms`], [`View::with_paging_banner`] and
+//! [`View::completing_markup`] are not capabilities: a front end that wants one of them has to call
+//! it.
 
 use super::View;
 
@@ -71,6 +72,14 @@ impl View {
     #[must_use]
     pub const fn with_prompts(mut self) -> Self {
         self.prompts.is_wanted = true;
+        self
+    }
+
+    /// Leaves it to the front end to show that [pages fail](crate::PagingState::ntfy_failure).
+    /// Otherwise the view says so in a note.
+    #[must_use]
+    pub const fn with_paging_banner(mut self) -> Self {
+        self.paging.has_banner = true;
         self
     }
 

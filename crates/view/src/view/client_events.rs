@@ -15,6 +15,7 @@ use chatty_protocol::client::{Attached, ClientEvent};
 use chatty_protocol::event::Body;
 use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::notifications::Alert;
+use chatty_protocol::features::account::ntfy::NtfyDelivery;
 use chatty_protocol::features::account::second_factor::WrongCodes;
 use chatty_protocol::features::admin::external::ExternalStatus;
 use chatty_protocol::features::admin::identities::OwnIdentities;
@@ -184,7 +185,7 @@ impl View {
         self.quotations.reset();
         self.polls = Default::default();
         self.user_groups = Default::default();
-        self.paging = Default::default();
+        self.paging.reset();
         self.navigation.reset();
         self.search.close();
         self.preferences.reset();
@@ -227,6 +228,8 @@ impl View {
             self.on_external_status(status);
         } else if let Some(warning) = WrongCodes::read(update) {
             self.account.on_wrong_codes(warning, &mut self.conversations, &self.session);
+        } else if let Some(delivery) = NtfyDelivery::read(update) {
+            self.paging.on_delivery(delivery, &mut self.conversations, &self.session);
         } else if let Some(details) = RoomDetails::read(update) {
             on_room_details(details, &mut self.conversations, &self.session);
         } else if let Some(PinCount { room, lines: pin_count, .. }) = PinCount::read(update)

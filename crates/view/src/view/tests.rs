@@ -13,6 +13,7 @@ mod irc_compat;
 mod invitations_and_chat_name;
 mod conversation_list;
 mod messages;
+mod ntfy;
 mod outsiders;
 mod people;
 mod push;

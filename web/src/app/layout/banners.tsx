@@ -7,7 +7,7 @@ import { PendingName } from "../auth/pending-name";
 import { Renewal } from "../auth/renewal";
 import { CutOffNotice } from "../components/cut-off";
 import { UrgentBanner } from "../messages/urgency";
-import { NtfyEndedBanner } from "../paging/ntfy";
+import { NtfyBanner } from "../paging/ntfy";
 import { useNavigation } from "../navigation";
 import type { useNotifications } from "../use-notifications";
 import { HealthBanner } from "./health-banner";
@@ -36,7 +36,7 @@ export function Banners({ snapshot, notifications, outageMs }: Props & { outageM
       <CutOffNotice />
       <SitesNote away={snapshot.sites_away} />
       <HealthBanner problems={snapshot.problems} />
-      {snapshot.paging.ntfy.has_ended && <NtfyEndedBanner />}
+      <NtfyBanner paging={snapshot.paging} />
       <div class="message-alert" aria-live="polite">
         {alert && (
           <button onClick={() => go(openingOf(alert))}>

@@ -10,6 +10,13 @@ import { useNavigation } from "../navigation";
 
 type Attempt = "save" | "test" | "remove";
 
+/** Why the user's phone gets no pages, or `null` if nothing is known to be wrong. */
+function describeProblem({ ntfy, ntfy_failure: failure }: PagingState): string | null {
+  if (ntfy.has_ended) return t("ntfy-ended");
+  if (ntfy.host === null || failure === null) return null;
+  return failure === "refused" ? t("ntfy-failing-refused") : t("ntfy-failing-unreachable");
+}
+
 export function NtfySettings({ paging }: { paging: PagingState }): ComponentChildren {
   const { act } = useNavigation();
   const { host, has_ended: hasEnded } = paging.ntfy;
@@ -35,11 +42,12 @@ export function NtfySettings({ paging }: { paging: PagingState }): ComponentChil
     send("save", { set_ntfy: { url, token, shows_text: showsText, language: locale() } });
   };
   const isOn = host !== null && !hasEnded;
+  const problem = describeProblem(paging);
   return (
     <section class="ntfy" aria-labelledby="ntfy">
       <h3 id="ntfy">{t("ntfy-title")}</h3>
-      <p class={hasEnded ? "warning" : undefined}>
-        {hasEnded ? t("ntfy-ended") : isOn ? t("ntfy-on", { host }) : t("ntfy-introduction")}
+      <p class={problem === null ? undefined : "warning"}>
+        {problem ?? (isOn ? t("ntfy-on", { host }) : t("ntfy-introduction"))}
       </p>
       {isOpen ? (
         <form onSubmit={submit}>
@@ -82,13 +90,15 @@ export function NtfySettings({ paging }: { paging: PagingState }): ComponentChil
 }
 
 /** Someone on call must not find out by sleeping through an alert. */
-export function NtfyEndedBanner(): ComponentChildren {
+export function NtfyBanner({ paging }: { paging: PagingState }): ComponentChildren {
   const { openDialog } = useNavigation();
+  const problem = describeProblem(paging);
+  if (problem === null) return null;
   return (
     <div class="banner warning" role="status">
-      <p>{t("ntfy-ended")}</p>
+      <p>{problem}</p>
       <button class="secondary" onClick={() => openDialog({ kind: "notifications" })}>
-        {t("ntfy-set-up")}
+        {paging.ntfy.has_ended ? t("ntfy-set-up") : t("ntfy-check")}
       </button>
     </div>
   );

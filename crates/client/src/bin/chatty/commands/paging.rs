@@ -14,7 +14,7 @@ use std::path::PathBuf;
 
 use chatty_client::Chat;
 use chatty_client::sanitize::one_line;
-use chatty_protocol::features::account::ntfy::{Ntfy, NtfyStatus};
+use chatty_protocol::features::account::ntfy::{Ntfy, NtfyFailure, NtfyStatus};
 use chatty_protocol::features::room::paging::{OnCall, PagingProblem, PagingWebhook, Reach};
 use chatty_protocol::types::secret::Secret;
 use clap::Subcommand;
@@ -113,7 +113,8 @@ fn describe_acknowledged(count: Option<u64>) -> String {
 
 /// Prints each paging webhook that the user can see, and then the user's ntfy subscription, if any.
 async fn status(context: &CommandContext) -> Result<(), Trouble> {
-    let status = context.connect(Answers::ThatServer).await?.paging().await?;
+    let chat = context.connect(Answers::ThatServer).await?;
+    let status = chat.paging().await?;
     if status.webhooks.is_empty() {
         printer::note("No paging webhook concerns you.");
     }
@@ -129,12 +130,25 @@ async fn status(context: &CommandContext) -> Result<(), Trouble> {
         return Ok(());
     };
 
-    let object = json!({ "type": "ntfy", "host": host, "text": shows_text, "ended": has_ended });
+    let failure = chat.ntfy_failure().await?;
+    let object = json!({
+        "type": "ntfy", "host": host, "text": shows_text, "ended": has_ended, "failure": failure,
+    });
     context.out.print(&object, |_| {
         let text = if *has_ended {
             format!(
                 "Your pages no longer go to {host}: the login that set that up has ended, or the \
                  operator has removed it from push.extra_hosts. Run `chatty paging ntfy` again."
+            )
+        } else if failure == Some(NtfyFailure::Refused) {
+            format!(
+                "{host} refuses your pages. Run `chatty paging ntfy` with a valid topic and access \
+                 token, and then `chatty paging test`."
+            )
+        } else if failure.is_some() {
+            format!(
+                "Your pages don't get through to {host}. Run `chatty paging test`, and tell the \
+                 operator if that fails."
             )
         } else {
             format!("Your pages go to {host}.")
@@ -177,7 +191,7 @@ fn describe_member(member: &OnCall) -> String {
         Reach::Ntfy => "by ntfy",
         Reach::Push => "by a browser's notification",
         Reach::Session => "only while connected",
-        Reach::Failing => "unreachable: sending to their phone fails",
+        Reach::Failing => "unreachable: sending to their phone fails, until a test gets through",
         Reach::Silenced => "unreachable: has silenced it",
         Reach::NotInRoom => "unreachable: not in the room, not active, or not a person",
         Reach::NtfyEnded => {
