@@ -26,6 +26,8 @@ pub mod id;
 pub mod image;
 #[doc(hidden)]
 pub mod layout;
+#[doc(hidden)]
+pub mod loss_texts;
 pub mod secret_link;
 pub mod selection;
 pub mod setting_kind;

@@ -14,6 +14,7 @@ use super::content::Content;
 use super::event::Event;
 use super::file::Attachment;
 use super::id::AccountId;
+use super::loss_texts;
 use super::markup::{self, TextSpan};
 use super::message_link;
 use super::translatable::{Arg, Text, ToArg};
@@ -74,6 +75,7 @@ fn call_summary() -> Text {
 }
 
 fn alert_summary(title: &str, is_resolved: bool) -> Text {
+    let title = loss_texts::title_arg(title);
     if is_resolved {
         text!("push-alert-resolved", "Resolved: {title}", title)
     } else {

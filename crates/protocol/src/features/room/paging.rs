@@ -17,8 +17,10 @@ use crate::features::room::webhooks::CreatedWebhook;
 use crate::types::alert::Report;
 pub use crate::types::alert::{FALLBACK_MINUTES, Fallback};
 use crate::types::id::RoomId;
+use crate::types::loss_texts::{self, LossTexts};
 use crate::types::secret::Secret;
 use crate::types::time::Key;
+use crate::types::translatable::Text;
 
 /// The maximum number of alerts in one [`PostAlerts`].
 pub const ALERTS_PER_REQUEST_MAX: usize = 64;
@@ -114,6 +116,50 @@ pub enum LossCause {
     TooFast,
     /// The webhook has more open alerts than a server holds in memory.
     TooManyOpen,
+}
+
+impl LossCause {
+    const ALL: [Self; 5] =
+        [Self::TooLarge, Self::Invalid, Self::TimedOut, Self::TooFast, Self::TooManyOpen];
+
+    /// The fingerprint of the alerts that report this cause.
+    pub const fn fingerprint(self) -> u64 {
+        // Stored alerts have these values, so they must not change.
+        u64::from_be_bytes(match self {
+            Self::TooLarge => *b"loss:big",
+            Self::Invalid => *b"loss:bad",
+            Self::TimedOut => *b"loss:lag",
+            Self::TooFast => *b"loss:rps",
+            Self::TooManyOpen => *b"loss:mem",
+        })
+    }
+
+    /// The cause that an alert with this fingerprint reports, or `None` for a sender's own alert.
+    pub fn of_fingerprint(fingerprint: u64) -> Option<Self> {
+        Self::ALL.into_iter().find(|cause| cause.fingerprint() == fingerprint)
+    }
+
+    /// The title of the alerts that report this cause.
+    #[doc(hidden)]
+    pub fn title(self) -> Text {
+        self.texts().title
+    }
+
+    /// Their description, which says what to do.
+    #[doc(hidden)]
+    pub fn advice(self) -> Text {
+        self.texts().advice
+    }
+
+    fn texts(self) -> LossTexts {
+        match self {
+            Self::TooLarge => loss_texts::too_large(),
+            Self::Invalid => loss_texts::invalid(),
+            Self::TimedOut => loss_texts::timed_out(),
+            Self::TooFast => loss_texts::too_fast(),
+            Self::TooManyOpen => loss_texts::too_many_open(),
+        }
+    }
 }
 
 /// Acknowledges all open alerts of a room.

@@ -35,6 +35,7 @@ use crate::chat::notifications::{Context, Effect};
 use crate::node::Node;
 use crate::text;
 use crate::types::id::{AccountId, Origin};
+use crate::types::loss_texts;
 use crate::types::push::{Push, PushId, PushOutcome, Subscription, SubscriptionId, Urgency};
 use crate::types::time::{Key, Now, Time};
 use crate::wire::session::ServerState;
@@ -214,7 +215,7 @@ impl<'a> Summary<'a> {
         let body = if !self.can_show(context, node) {
             text!("push-alerts-hidden", "Open alerts: {count}", count)
         } else if count > 1 {
-            let title = &self.newest.content.report.title;
+            let title = loss_texts::title_arg(&self.newest.content.report.title);
             text!("push-alerts", "{count} alerts are firing. The newest: {title}", count, title)
         } else {
             newest_text
