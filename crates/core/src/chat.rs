@@ -54,6 +54,7 @@ use crate::wire::session::{Item, Moving};
 use crate::chat::state::ReplicatedState;
 use features::invite::uses::InvitationUses;
 use features::room::modes::ModesBefore;
+use features::room::paging::post::AlertPosts;
 use history::cache::HistoryCache;
 use history::deleted_creations::DeletionScans;
 use history::positions::Positions;
@@ -136,6 +137,8 @@ pub(crate) struct Chat {
     pub(crate) public_urls: Vec<String>,
     /// The state of push notifications.
     pub(crate) pushes: Pushes,
+    /// The state of posting the alerts of paging webhooks.
+    pub(crate) alert_posts: AlertPosts,
     /// The state of email notifications.
     pub(crate) emails: email::Emails,
     /// Who is in which voice or video call.
@@ -169,6 +172,7 @@ impl Chat {
             invitations: InvitationUses::of(&state),
             reporters: sessions::reporters::Reporters::default(),
             pushes: Pushes::load(&state, loaded, now.time),
+            alert_posts: AlertPosts::new(now.time),
             emails: email::Emails::load(&state, now.time),
             retention: RetentionState::new(node, &state, now),
             deletion_scans: DeletionScans::new(&state, now),
@@ -219,6 +223,7 @@ impl Chat {
         self.show_withheld(node, now);
         activity::watchers::handle_timeout(self, node, now);
         self.scheduler.handle_timeout(&mut self.sessions.reads, node, now);
+        self.start_alert_batch(node, now);
 
         // `Notifiers::of` splits the borrow of `self` into pushes, emails and the context that both
         // use. Pushes can't change the rest of the chat meanwhile, so they return effects.
@@ -248,6 +253,7 @@ impl Chat {
             self.positions.next_deadline(),
             self.handover.next_deadline(),
             self.pushes.next_deadline(),
+            self.alert_posts.next_deadline(),
             self.emails.next_deadline(),
             self.site_batch.next_deadline(),
             self.calls.next_deadline(),
@@ -401,6 +407,9 @@ impl Chat {
             }
         } else if self.pushes.open_alerts.expects(token) {
             self.pushes.on_alerts_read(now.time, rows);
+            self.collect_alert_work(node, now);
+        } else if self.alert_posts.expects(token) {
+            self.finish_alert_batch(node, now, rows);
         } else if self.emails.expects(token) {
             let Notifiers { emails, pushes, mut context } = Notifiers::of(self);
             emails.on_read(&mut context, &pushes.interests, node, now, rows);

@@ -136,6 +136,7 @@ impl Replica {
 
     /// Handles an input.
     pub fn handle(&mut self, now: Now, input: Input) {
+        self.check_for_stall(now.time);
         let now = self.node.tick(now);
         self.forget_closed_links(now);
 
@@ -202,6 +203,7 @@ impl Replica {
 
     /// Fires the timers that are due.
     pub fn handle_timeout(&mut self, now: Now) {
+        self.check_for_stall(now.time);
         let now = self.node.tick(now);
         for action in self.node.health.due(now) {
             match action {
@@ -225,6 +227,7 @@ impl Replica {
 
     /// Ends a tick: turns accumulated work into frames, a disk write and deliveries.
     pub fn flush(&mut self, now: Now) {
+        self.check_for_stall(now.time);
         let now = self.node.cluster_time(now);
         self.forget_closed_links(now);
 
@@ -357,6 +360,14 @@ impl Replica {
         self.node.members()
     }
 
+    /// Tells the chat if this server has not run for long although a timer was due. This has to
+    /// come before anything that moves the timers.
+    fn check_for_stall(&mut self, now: Time) {
+        let Some(last_run) = self.chat.alert_posts.stalls.record_run(now) else { return };
+        let Some(deadline) = self.next_deadline() else { return };
+        self.chat.alert_posts.stalls.on_long_gap(&self.node, now, deadline.max(last_run));
+    }
+
     fn on_link_up(&mut self, now: Now, link: LinkId, peer: &Peer) {
         let Self { node, chat } = self;
         let is_accepted = node.link_up(now, link, peer);
@@ -398,6 +409,7 @@ impl Replica {
     fn forget_link(&mut self, now: Now, link: LinkId, peer: &Peer) {
         self.chat.balance.link_down(link);
         self.chat.calls.link_down(link);
+        self.chat.alert_posts.stalls.on_link_down(link);
         self.chat.problems.forget(&peer.slot);
         self.chat.presence.link_down(now, &peer.slot);
         GatewayContext::new(&mut self.chat, &mut self.node, now).on_link_down(peer.origin);

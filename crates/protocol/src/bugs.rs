@@ -482,6 +482,12 @@ mod seeded {
         /// A server that may be out of date skips writing an alert's state if its own copy has that
         /// state already.
         AlertStateAssumed = "alert-state-assumed",
+        /// A report that has waited while its server didn't run is applied like any other.
+        StaleReportApplied = "stale-report-applied",
+        /// A keyed alert that fires again edits its old message, and so stays acknowledged.
+        RefireKeepsAcknowledgement = "refire-keeps-acknowledgement",
+        /// No alert says that a webhook's alerts may be lost.
+        LossUnreported = "loss-unreported",
         /// Paging a user counts for all alerts that fired earlier, even those that the paging
         /// server lacked.
         PageCoversUnseen = "page-covers-unseen",

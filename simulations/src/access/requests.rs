@@ -426,6 +426,11 @@ generators! { d;
         let report = Report { fingerprint: d.number(), title: d.text(), ..Report::default() };
         Self::new(webhook.secret, vec![report])
     };
+    Anonymous Nothing PostKeyedAlert => {
+        let PostAlerts { secret, mut reports, .. } = PostAlerts::generate(d)?;
+        Self::new(secret, reports.remove(0))
+    };
+    Anonymous Nothing ReportLostAlerts => Self::new(PostAlerts::generate(d)?.secret, LossCause::TooLarge);
     Api Nothing AcknowledgeAlerts => Self::new(d.room, Key::MAX);
     Full Administrator SetFallback => {
         d.is_audited();

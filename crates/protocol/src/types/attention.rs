@@ -40,6 +40,9 @@ pub struct Attention {
 ///
 /// A member whom an urgent message also mentions by name must acknowledge it personally. That is
 /// recorded as an additional group that has no name and only this member.
+///
+/// An alert mentions no group. If only some of its recipients could be reached, it has one group
+/// without a name, which lists those.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct GroupMention {
@@ -59,6 +62,14 @@ impl Attention {
     /// Whether this user is among those who are asked to acknowledge the message.
     pub fn is_urgent_for(&self, account: AccountId) -> bool {
         self.urgent_for.iter().any(|(recipient, _)| *recipient == account)
+    }
+
+    /// For an alert: the recipients who could be reached when it fired.
+    #[doc(hidden)]
+    pub fn reached_by_alert(&self) -> impl Iterator<Item = &(AccountId, String)> {
+        let reached = self.groups.first().map(|group| &group.any_of);
+        let recipients = self.urgent_for.iter();
+        recipients.filter(move |(user, _)| reached.is_none_or(|reached| reached.contains(user)))
     }
 
     /// Whether the message still needs this user's acknowledgement. `has_acknowledged` says whether

@@ -156,6 +156,8 @@ pub struct Extras {
 pub struct PagedAlert {
     pub content: AlertContent,
     pub recipients: Vec<AccountId>,
+    /// Those of the recipients who can be reached.
+    pub reached: Vec<AccountId>,
 }
 
 impl Extras {

@@ -4,11 +4,13 @@
 //! current fallback, and at once whenever nobody in the group can be reached. So a card goes by the
 //! loaded settings if they are newer than the alert.
 
+use chatty_protocol::types::loss_texts;
 use chatty_protocol::id::AccountId;
 use chatty_protocol::types::alert::{AlertContent, Fallback, PAGES_FOR_MS, State, acknowledgers};
 use chatty_protocol::types::strings::name::fold;
 
 use super::Paging;
+use crate::translation::translate;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{AlertCard, AlertState, Author, TimelineEntry, Urgency};
@@ -88,8 +90,8 @@ impl Paging {
                 State::Acknowledged => AlertState::Acknowledged,
                 State::Resolved => AlertState::Resolved,
             },
-            title: report.title.clone(),
-            description: report.description.clone(),
+            title: translate_own(&report.title),
+            description: translate_own(&report.description),
             labels: report.labels.iter().map(ToString::to_string).collect(),
             source: report.source.clone(),
             runbook: report.runbook.clone(),
@@ -144,4 +146,9 @@ fn is_last_of_several(entry: &RawEntry, room: &Conversation) -> bool {
     let mut open_alerts = room.timeline.newest_first().filter(|other| other.is_open_alert());
     let is_newest = open_alerts.next().is_some_and(|newest| newest.id == entry.id);
     is_newest && open_alerts.next().is_some()
+}
+
+/// Translates a title or a description if it is from an alert that a server has posted by itself.
+fn translate_own(english: &str) -> String {
+    loss_texts::find(english).map_or_else(|| english.to_owned(), |text| translate(&text))
 }

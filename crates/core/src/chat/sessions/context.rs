@@ -10,6 +10,7 @@
 //! name as `#ID name`. A check fails with a [`Refusal`], which is the error for the client, or with
 //! [`Denied`], which is the reason before it has been put into words.
 
+mod alerts;
 mod apps;
 mod calls;
 mod cluster;

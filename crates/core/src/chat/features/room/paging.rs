@@ -14,7 +14,7 @@
 
 mod acknowledge;
 pub(crate) mod group_names;
-mod post;
+pub(crate) mod post;
 pub(crate) mod status;
 mod watch;
 

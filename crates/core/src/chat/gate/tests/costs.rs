@@ -43,7 +43,7 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
             BTreeSet::from([
                 26, 27, 33, 43, 48, 54, 56, 67, 74, 75, 76, 93, 95, 102, 110, 125, 126, 129, 134,
                 141, 151, 164, 173, 176, 180, 189, 191, 192, 193, 194, 230, 233, 238, 246, 247,
-                248,
+                248, 249, 250,
             ]),
         ),
         (5, BTreeSet::from([109, 124])),
@@ -118,7 +118,7 @@ fn every_text_field_has_a_length_limit() {
         ("name, URL", BTreeSet::from([182])),
         ("command, text", BTreeSet::from([187])),
         ("state", BTreeSet::from([193, 194])),
-        ("link", BTreeSet::from([18, 20, 31, 164, 165, 222, 223, 238])),
+        ("link", BTreeSet::from([18, 20, 31, 164, 165, 222, 223, 238, 249, 250])),
         ("address", BTreeSet::from([224])),
         ("address, password, language", BTreeSet::from([220])),
         ("language", BTreeSet::from([221, 226])),

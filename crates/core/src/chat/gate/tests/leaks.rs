@@ -79,8 +79,8 @@ use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::modes::{GetRoomModes, RoomMode, SetRoomMode};
 use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::paging::{
-    AcknowledgeAlerts, CreatePagingWebhook, GetPaging, PostAlerts, RevokePagingWebhook,
-    SetFallback, WatchPages,
+    AcknowledgeAlerts, CreatePagingWebhook, GetPaging, LossCause, PostAlerts, PostKeyedAlert,
+    ReportLostAlerts, RevokePagingWebhook, SetFallback, WatchPages,
 };
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::room::section::SetSection;
@@ -441,6 +441,11 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
             &CreatePagingWebhook::new(CreateWebhook::new(room, name()), "crew".into()),
         ),
         numbered_request(n, &PostAlerts::new(password(), Vec::new())),
+        numbered_request(
+            n,
+            &PostKeyedAlert::new(password(), crate::types::alert::Report::default()),
+        ),
+        numbered_request(n, &ReportLostAlerts::new(password(), LossCause::TooLarge)),
         numbered_request(n, &AcknowledgeAlerts::new(room, crate::types::time::Key::MAX)),
         numbered_request(n, &SetFallback::new("crew".into(), None)),
         numbered_request(n, &GetPaging::default()),

@@ -34,7 +34,7 @@ pub(crate) struct Member {
 impl Member {
     /// Whether the member should be paged. This can be `true` although they can't be reached, for
     /// example while their subscriptions keep failing.
-    pub(super) const fn is_paged(self) -> bool {
+    pub(crate) const fn is_paged(self) -> bool {
         !matches!(self.reach, Reach::NotInRoom | Reach::Silenced)
     }
 }

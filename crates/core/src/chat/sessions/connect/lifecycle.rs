@@ -39,14 +39,18 @@ impl Chat {
             }
 
             // The server may still be working on one of the session's requests.
-            let is_being_served =
-                session.requests.reading.is_some() || self.sessions.reads.is_verifying(id);
+            let is_being_served = session.requests.reading.is_some()
+                || session.requests.is_delayed
+                || self.sessions.reads.is_verifying(id);
             let idle_deadline = session.requests.last + UNATTACHED_IDLE_LIMIT;
             if is_being_served {
                 self.sessions.schedule.schedule_idle_check(id, now.time + UNATTACHED_IDLE_LIMIT);
             } else if idle_deadline > now.time {
                 self.sessions.schedule.schedule_idle_check(id, idle_deadline);
-            } else if !session.pending.answers.is_empty() || self.sessions.acks.has(id) {
+            } else if !session.pending.answers.is_empty()
+                || !session.requests.inbox.is_empty()
+                || self.sessions.acks.has(id)
+            {
                 // The client is waiting for a response, so the delay is this server's fault. For
                 // example, a webhook's message may be waiting for a disk that hangs.
                 let reason =
@@ -157,6 +161,12 @@ impl Chat {
         let blocked: Vec<SessionId> = self.sessions.schedule.blocked.iter().copied().collect();
         for id in blocked {
             self.advance(node, now, id);
+        }
+
+        while let Some(id) = self.sessions.schedule.take_resumption(now.time) {
+            let Some(session) = self.sessions.all.get_mut(&id) else { continue };
+            session.requests.is_delayed = false;
+            self.pump(node, now, id);
         }
 
         self.end_idle_unattached(node, now);

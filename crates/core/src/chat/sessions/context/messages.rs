@@ -20,17 +20,16 @@ use super::RequestContext;
 use crate::chat::features::admin::cluster_settings;
 use crate::chat::features::timeline::{previews, signals, typing};
 use crate::chat::scheduler;
-use crate::chat::sessions::messages::{attention, format};
+use crate::chat::sessions::messages::format;
 use crate::chat::state::Refusal;
 use crate::store::Query;
 use crate::store::scheduled::FoundScheduled;
 use crate::types::annotation::AnnotationKind;
 use crate::types::event::{Change, Identity};
-use crate::types::id::{AccountId, EventId, Mid, RoomId};
+use crate::types::id::{EventId, Mid, RoomId};
 use crate::types::message::Extras;
 use crate::types::note::MessageNote;
 use crate::types::setting_table::Setting;
-use crate::types::time::Hlc;
 use crate::types::vector::Vector;
 use crate::wire::session::{ErrorReason, Level, Line, Request, Send, Target};
 
@@ -44,42 +43,6 @@ impl RequestContext<'_> {
         let send =
             Send { request: feature_request.request, to, mid: feature_request.mid, text, level };
         self.chat.send_request(self.node, self.now, self.id, send, extras);
-    }
-
-    /// Appends a message that the server has composed, such as a webhook's, under the ID `mid`.
-    pub(crate) fn append_message(
-        &mut self,
-        draft: attention::Draft<'_>,
-        mid: Mid,
-    ) -> Result<(), Refusal> {
-        let key = draft.append(self.chat, self.node, self.now, mid)?;
-        self.await_own(key);
-        Ok(())
-    }
-
-    /// Appends an annotation on any account's behalf. The caller must have checked its permission.
-    ///
-    /// The first pair is the annotation's author and ID. The second is the message to annotate, and
-    /// what to do to it. `trailer` is given the length of the encoded annotation, and returns the
-    /// bytes to store after it.
-    pub(crate) fn append_annotation(
-        &mut self,
-        author_and_id: (AccountId, Mid),
-        message_and_kind: (Identity, AnnotationKind),
-        trailer: impl FnOnce(usize) -> Vec<u8>,
-    ) -> Result<(), Refusal> {
-        // There is no timestamp that the annotation has to exceed.
-        let seen = Hlc::default();
-        let key = self.chat.append_annotation(
-            self.node,
-            self.now,
-            seen,
-            author_and_id,
-            message_and_kind,
-            trailer,
-        )?;
-        self.await_own(key);
-        Ok(())
     }
 
     /// Generates the random bytes for an edit, which keep its text from being guessed from its hash

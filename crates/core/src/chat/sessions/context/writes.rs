@@ -14,6 +14,8 @@
 //! write that arrives late is refused as *superseded* if someone else has written the register
 //! since the client made the request.
 
+use std::time::Duration;
+
 use serde::Serialize;
 
 use super::RequestContext;
@@ -235,6 +237,22 @@ impl RequestContext<'_> {
     /// response to that second run.
     pub(crate) fn rerun_when_durable(&mut self) {
         self.chat.sessions.requeue_front(self.id, self.raw_request.clone());
+    }
+
+    /// Executes the request again once this server's log is on disk up to `seq`.
+    pub(crate) fn rerun_when_log_is_durable(&mut self, seq: u64) {
+        if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
+            session.causal.barrier = session.causal.barrier.max(seq);
+        }
+        self.rerun_when_durable();
+    }
+
+    /// Executes the request again after a delay. The session's later requests wait for it.
+    pub(crate) fn rerun_after(&mut self, delay: Duration) {
+        let Some(session) = self.chat.sessions.all.get_mut(&self.id) else { return };
+        session.requests.is_delayed = true;
+        self.chat.sessions.schedule.schedule_resumption(self.id, self.now.time + delay);
+        self.rerun_when_durable();
     }
 
     /// Executes the request again once its writes have settled, so that the requester also finds

@@ -3,7 +3,8 @@
 //! A *blocked* session waits for the disk or for other servers, and is retried when those make
 //! progress. There are also two timers per session. The *idle check* ends a session that stays idle
 //! without attaching (`connect/lifecycle.rs`). The token timer renews the token with which an
-//! attached client identifies itself to its next server (`connect/tokens.rs`).
+//! attached client identifies itself to its next server (`connect/tokens.rs`). A session whose
+//! request is delayed has a third timer, for its *resumption*.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,16 +22,29 @@ pub(crate) struct SessionSchedule {
     pub(crate) blocked: BTreeSet<SessionId>,
     /// When each idle check is due. Its session may have attached or ended since it was scheduled.
     idle_checks: BTreeSet<(Time, SessionId)>,
+    /// When each delayed request is executed again.
+    resumptions: BTreeSet<(Time, SessionId)>,
     /// When each attached session's token is due for renewal.
     pub(crate) tokens: BTreeSet<(Time, SessionId)>,
 }
 
 impl SessionSchedule {
-    /// When the next idle check or token is due.
+    /// When the next timer is due.
     pub(crate) fn next_deadline(&self) -> Option<Time> {
         let next_token = self.tokens.first().map(|(at, _)| *at);
         let next_idle_check = self.idle_checks.first().map(|(at, _)| *at);
-        [next_token, next_idle_check].into_iter().flatten().min()
+        let next_resumption = self.resumptions.first().map(|(at, _)| *at);
+        [next_token, next_idle_check, next_resumption].into_iter().flatten().min()
+    }
+
+    /// Schedules the end of the delay of a session's request.
+    pub(crate) fn schedule_resumption(&mut self, id: SessionId, at: Time) {
+        self.resumptions.insert((at, id));
+    }
+
+    /// Removes the earliest resumption if it is due, and returns its session.
+    pub(crate) fn take_resumption(&mut self, now: Time) -> Option<SessionId> {
+        take_due(&mut self.resumptions, now)
     }
 
     /// Schedules the idle check of a session that has not attached.

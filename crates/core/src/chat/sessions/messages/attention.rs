@@ -111,6 +111,9 @@ impl Draft<'_> {
             // nobody.
             let mut attention = Attention::default();
             attention.urgent_for = with_nicks(chat, alert.recipients.iter().copied());
+            if alert.reached != alert.recipients {
+                attention.groups.push(GroupMention::new(String::new(), alert.reached.clone()));
+            }
             return Ok((Vec::new(), attention));
         }
 

@@ -1,8 +1,8 @@
 //! Appends and acknowledges the messages that outside programs post through a webhook.
 //!
 //! The requesting session has no account. The room's rules on who can post don't apply, because a
-//! moderator created the webhook. A *paging* webhook posts alerts from a monitoring system, such as
-//! Alertmanager, and has a separate rate limit for them.
+//! moderator created the webhook. The alerts of a *paging* webhook take another path, and have rate
+//! limits of their own: see `features/room/paging/post.rs`.
 //!
 //! A sender can make its retries safe with an idempotency key. The message's ID is then derived
 //! from that key and the current period of time. A retry may fall into another period, so the IDs
@@ -24,7 +24,6 @@ use crate::chat::message_lookup::MessageLookup;
 use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::request::rate_limit::TokenBucket;
 use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
-use crate::chat::state::Refusal;
 use crate::store::{Query, is_before_cutoff};
 use crate::text;
 use crate::types::content::Kind;
@@ -38,10 +37,6 @@ use crate::wire::session::{ErrorReason, Level};
 const WEBHOOK_RATE: u32 = 2;
 /// How many messages a webhook can post at once, as it will when many alerts fire together.
 pub(crate) const WEBHOOK_BURST: u32 = 100;
-/// How many alerts a paging webhook can raise or change per second on one server.
-const ALERT_RATE: u32 = 10;
-/// How many alerts a paging webhook can raise or change at once.
-const ALERT_BURST: u32 = 2000;
 
 /// What is known about earlier attempts to post a message.
 enum EarlierAttempt {
@@ -56,18 +51,6 @@ enum EarlierAttempt {
 }
 
 impl RequestContext<'_> {
-    /// Charges a new alert, or a change of one, to the webhook's rate limit.
-    pub(crate) fn pay_for_alert(&mut self, webhook: &StoredWebhook) -> Result<(), Refusal> {
-        let now = self.now.time;
-        let initial_bucket = TokenBucket::with_burst(ALERT_RATE, ALERT_BURST);
-        let bucket = self.chat.sessions.rates.account(now, webhook.account, initial_bucket);
-
-        // The error is `NotReady` (HTTP 503), because Alertmanager would give up after `Busy`
-        // (429).
-        let reason = "this webhook is sending too many alerts; send the same request again";
-        bucket.take(now, 1).map_err(|_| (ErrorReason::NotReady, reason.into()))
-    }
-
     /// Sends a webhook's message unless it is a duplicate, and responds or refuses.
     pub(crate) fn send_as_webhook(
         &mut self,

@@ -396,7 +396,7 @@ fn check_supported(request: &Request) -> Result<(), Refusal> {
 fn can_execute_next(session: &Session, node: &Node) -> bool {
     let Some(next) = session.requests.inbox.front() else { return false };
     let takes_requests = session.is_live() || session.phase == Phase::New;
-    if !takes_requests || session.requests.reading.is_some() {
+    if !takes_requests || session.requests.reading.is_some() || session.requests.is_delayed {
         return false;
     }
 

@@ -27,6 +27,19 @@ pub(crate) struct Queued {
     pub(crate) cost: u64,
 }
 
+/// What the server knew when a session began to read alerts from the disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct AlertLookup {
+    /// How far the server's own log was on disk.
+    pub(crate) durable_seq: u64,
+    /// Whether the index in which the messages to read were found was complete.
+    pub(crate) had_whole_index: bool,
+}
+
+impl AlertLookup {
+    pub(crate) const NONE: Self = Self { durable_seq: 0, had_whole_index: false };
+}
+
 /// One session's waiting requests, and what it remembers about earlier ones.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct RequestState {
@@ -47,6 +60,9 @@ pub(crate) struct RequestState {
     /// The ID of the last change that was looked up on disk to recognize a retry, and the key of
     /// its event if it was found.
     pub(crate) looked_up: Option<(Mid, Option<Key>)>,
+    pub(crate) alert_lookup: AlertLookup,
+    /// Whether the first request in `inbox` waits for a timer.
+    pub(crate) is_delayed: bool,
 }
 
 impl RequestState {
@@ -59,6 +75,8 @@ impl RequestState {
             last: now,
             awaited: None,
             looked_up: None,
+            alert_lookup: AlertLookup::NONE,
+            is_delayed: false,
         }
     }
 

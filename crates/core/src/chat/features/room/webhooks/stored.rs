@@ -125,7 +125,16 @@ impl StoredWebhook {
             }
         };
 
-        let (code, reason) = match Self::find(state, account_of(key, random)) {
+        Self::find_usable(state, now_ms, account_of(key, random))
+    }
+
+    /// Like [`Self::authenticate`], for an account that is known to be a webhook's.
+    pub(crate) fn find_usable(
+        state: &ReplicatedState,
+        now_ms: u64,
+        account: AccountId,
+    ) -> Result<Self, Refusal> {
+        let (code, reason) = match Self::find(state, account) {
             Some(webhook) if webhook.is_revoked(state) && !bug!(RevokedWebhookPosts) => {
                 (ErrorReason::BadLink, "this webhook was revoked")
             }

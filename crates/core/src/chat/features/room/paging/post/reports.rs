@@ -1,0 +1,252 @@
+//! Decides what a report does to the messages of its alert.
+//!
+//! An alert with a start time keeps its message when it is resolved and then fires again with the
+//! same start. A *keyed* alert has no start time. It is one message until it is resolved, and gets
+//! a new one whenever it fires after that.
+
+use super::budgets::Budget;
+use super::ids::AlertIds;
+use super::stored::StoredAlert;
+use super::template::AlertTemplate;
+use super::writer::{AlertWriter, EditReason};
+use crate::bugs::bug;
+use crate::chat::features::Refusal;
+use crate::types::alert::{AlertContent, PAGES_FOR_MS, Report};
+
+/// Why a report was not applied.
+pub(super) enum ReportError {
+    /// The webhook's budget is used up.
+    TooFast,
+    /// The report may be obsolete, because it may have waited during a stall.
+    MaybeAbandoned,
+    /// The event could not be appended.
+    NotWritten(Refusal),
+}
+
+impl From<Refusal> for ReportError {
+    fn from(refusal: Refusal) -> Self {
+        Self::NotWritten(refusal)
+    }
+}
+
+/// Applies the reports of one request.
+pub(super) struct ReportApplier<'a, 'b> {
+    pub(super) writer: &'a mut AlertWriter<'b>,
+    pub(super) template: AlertTemplate,
+    /// The messages that the reports may be about, oldest first.
+    pub(super) candidates: &'a [StoredAlert],
+    /// Whether another server may have received a state of an alert that this one doesn't know of.
+    pub(super) may_be_outdated: bool,
+    /// If the request may have waited during a stall: when that began, in Unix milliseconds.
+    pub(super) stall_began_ms: Option<u64>,
+}
+
+impl ReportApplier<'_, '_> {
+    /// Updates the messages that a report is about, or posts a new one if there are none.
+    pub(super) fn apply(&mut self, report: &Report) -> Result<(), ReportError> {
+        let now_ms = self.writer.now_ms();
+        let ids = AlertIds::of(report, now_ms);
+
+        let candidates = self.candidates;
+        let affected: Vec<_> =
+            candidates.iter().filter(|stored| affects(report, &ids, stored)).collect();
+        if !affected.is_empty() {
+            return affected.into_iter().try_for_each(|stored| self.update(report, stored));
+        }
+
+        self.admit_new_message(report)?;
+        let cutoff_ms = self.writer.chat.state.cutoff_ms(self.template.webhook.room);
+        let mid = ids.for_new_message(cutoff_ms, now_ms);
+        let posted = self.writer.post(&self.template, report.clone(), mid)?;
+
+        // Another server may have posted the same ID with a different state, and then the earlier
+        // copy counts. An edit applies to either copy, so the state is repeated in one. After a
+        // stall, the other server's state is more likely to be the newer one.
+        let overrides = report.is_resolved() || self.may_be_outdated;
+        if overrides
+            && self.stall_began_ms.is_none()
+            && let Some(content) = &posted.content
+        {
+            self.writer.edit(&posted, content, EditReason::StateRepeated)?;
+        }
+        Ok(())
+    }
+
+    /// Edits an alert's message if the alert was resolved or fires again.
+    fn update(&mut self, report: &Report, stored: &StoredAlert) -> Result<(), ReportError> {
+        // A message without content was deleted by a moderator.
+        let Some(old_content) = &stored.content else { return Ok(()) };
+        if old_content.report.is_resolved() == report.is_resolved() {
+            return self.repeat(stored);
+        }
+        self.require_no_stall()?;
+
+        // A resolved alert keeps its record of when it fired and whom it paged. An alert that fires
+        // again pages afresh. Both keep their original start.
+        let report = Report { started_ms: old_content.report.started_ms, ..report.clone() };
+        let content = if report.is_resolved() {
+            AlertContent { report, ..old_content.clone() }
+        } else {
+            self.charge_firing()?;
+            self.template.content(report)
+        };
+        Ok(self.writer.edit(stored, &content, EditReason::StateChanged)?)
+    }
+
+    /// Applies the report of a keyed alert.
+    pub(super) fn apply_keyed(&mut self, report: &Report) -> Result<(), ReportError> {
+        let candidates = self.candidates;
+        let has_key = |stored: &&StoredAlert| {
+            stored.report().is_some_and(|shown| shown.fingerprint == report.fingerprint)
+        };
+        let messages: Vec<_> = candidates.iter().filter(has_key).collect();
+
+        if report.is_resolved() {
+            self.resolve_key(report, &messages)
+        } else {
+            self.fire_key(report, &messages)
+        }
+    }
+
+    /// Posts a new message for a key, unless one of its `messages` is about the same outage.
+    fn fire_key(&mut self, report: &Report, messages: &[&StoredAlert]) -> Result<(), ReportError> {
+        let now_ms = self.writer.now_ms();
+        let resolved_ms = messages.iter().filter_map(|stored| stored.report()?.resolved_ms).max();
+
+        let ongoing = messages.iter().rfind(|stored| is_ongoing(stored, resolved_ms, now_ms));
+        if let Some(stored) = ongoing {
+            return self.repeat(stored);
+        }
+
+        if let (Some(resolved_ms), Some(stall_began_ms)) = (resolved_ms, self.stall_began_ms)
+            && resolved_ms >= stall_began_ms
+        {
+            return Err(ReportError::MaybeAbandoned);
+        }
+        if bug!(RefireKeepsAcknowledgement)
+            && let Some(stored) = messages.last()
+        {
+            return self.update(report, stored);
+        }
+
+        // The start follows every known resolution, even one from a clock that is ahead.
+        let earliest_ms = resolved_ms.map_or(0, |resolved_ms| resolved_ms.saturating_add(1));
+        let started_ms = Some(now_ms.max(earliest_ms));
+        self.post_keyed(Report { started_ms, ..report.clone() })
+    }
+
+    /// Resolves all of a key's `messages`. They keep their texts, because many senders say nothing
+    /// about the problem in a resolution.
+    fn resolve_key(
+        &mut self,
+        report: &Report,
+        messages: &[&StoredAlert],
+    ) -> Result<(), ReportError> {
+        let now_ms = self.writer.now_ms();
+        let Some(newest) = messages.last() else {
+            let now_ms = Some(now_ms);
+            let report = Report { started_ms: now_ms, resolved_ms: now_ms, ..report.clone() };
+            return self.post_keyed(report);
+        };
+
+        let mut has_changed = false;
+        for stored in messages {
+            let Some(content) = stored.resolved_at(now_ms) else { continue };
+            self.require_no_stall()?;
+            self.writer.edit(stored, &content, EditReason::StateChanged)?;
+            has_changed = true;
+        }
+        if has_changed { Ok(()) } else { self.repeat(newest) }
+    }
+
+    fn post_keyed(&mut self, report: Report) -> Result<(), ReportError> {
+        self.admit_new_message(&report)?;
+
+        let now_ms = self.writer.now_ms();
+        let mid = self.writer.random_id(now_ms);
+        self.writer.post(&self.template, report, mid)?;
+        Ok(())
+    }
+
+    /// Handles a report that agrees with a message. The state is written again only if another
+    /// server may have a different one.
+    fn repeat(&mut self, stored: &StoredAlert) -> Result<(), ReportError> {
+        let Some(content) = &stored.content else { return Ok(()) };
+        if !self.may_be_outdated {
+            return Ok(());
+        }
+
+        // For all that this server knows, the report changes the alert.
+        self.require_no_stall()?;
+
+        // Beyond the budget, the repeat is skipped instead of refusing the request.
+        let now = self.writer.now.time;
+        let now_ms = self.writer.now_ms();
+        let edit_age_ms = stored.latest_edit.map(|edit| now_ms.saturating_sub(edit.unix_ms()));
+        if self.budget().take_repeat(now, edit_age_ms) {
+            self.writer.edit(stored, content, EditReason::StateRepeated)?;
+        }
+        Ok(())
+    }
+
+    /// Checks that a report can get a new message, and charges that to the webhook's budget.
+    fn admit_new_message(&mut self, report: &Report) -> Result<(), ReportError> {
+        // An unknown alert that fires is accepted even after a stall. Its sender may not retry, and
+        // a needless page is better than a missed one.
+        if !report.is_resolved() {
+            return self.charge_firing();
+        }
+        self.require_no_stall()?;
+
+        let now = self.writer.now.time;
+        if self.budget().take_unknown_resolution(now) { Ok(()) } else { Err(ReportError::TooFast) }
+    }
+
+    fn charge_firing(&mut self) -> Result<(), ReportError> {
+        let now = self.writer.now.time;
+        if self.budget().take_firing(now) { Ok(()) } else { Err(ReportError::TooFast) }
+    }
+
+    fn budget(&mut self) -> &mut Budget {
+        let now = self.writer.now.time;
+        self.writer.chat.alert_posts.budgets.of(now, self.template.webhook.account)
+    }
+
+    fn require_no_stall(&self) -> Result<(), ReportError> {
+        if self.stall_began_ms.is_some() { Err(ReportError::MaybeAbandoned) } else { Ok(()) }
+    }
+}
+
+/// Whether a report, whose IDs are `ids`, applies to a message.
+fn affects(report: &Report, ids: &AlertIds, stored: &StoredAlert) -> bool {
+    let mid = stored.message.mid;
+    let matches_by_id =
+        ids.includes(mid) && (report.is_resolved() || mid.unix_ms() >= ids.updates_from_ms);
+    matches_by_id || stored.report().is_some_and(|shown| resolves(report, shown))
+}
+
+/// Whether `report` is a resolution that ends the `shown` alert, or has done so before: they have
+/// the same fingerprint, and the shown alert started before the resolution. Their starts, and
+/// therefore their IDs, may differ, because a restarted Prometheus gives an alert a later start.
+fn resolves(report: &Report, shown: &Report) -> bool {
+    let (Some(started_ms), Some(resolved_ms)) = (shown.started_ms, report.resolved_ms) else {
+        return false;
+    };
+    let has_other_resolution = shown.resolved_ms.is_some_and(|shown_ms| shown_ms != resolved_ms);
+    shown.fingerprint == report.fingerprint && started_ms < resolved_ms && !has_other_resolution
+}
+
+/// Whether a keyed alert's message stands for the current outage. `resolved_ms` is the time of the
+/// key's latest resolution.
+fn is_ongoing(stored: &StoredAlert, resolved_ms: Option<u64>, now_ms: u64) -> bool {
+    let Some(content) = &stored.content else { return false };
+
+    // A resolution can be a separate message, if it arrived on the other side of a partition.
+    let started_ms = content.report.started_ms.unwrap_or(0);
+    let is_over = content.report.is_resolved()
+        || resolved_ms.is_some_and(|resolved_ms| resolved_ms >= started_ms);
+
+    // Without an age limit, one lost resolution would hide every later outage.
+    let is_recent = now_ms.saturating_sub(content.fired_ms) < PAGES_FOR_MS;
+    is_recent && !is_over
+}

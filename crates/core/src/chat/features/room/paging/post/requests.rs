@@ -1,0 +1,279 @@
+//! Handles [`PostAlerts`], [`PostKeyedAlert`] and [`ReportLostAlerts`].
+//!
+//! A request with reports runs at least twice. The first run reads the messages that its reports
+//! may be about from the disk, and the second applies the reports. It starts over if this server
+//! has written one of those alerts in between, or first has to catch up.
+
+use std::time::Duration;
+
+use super::ids::AlertIds;
+use super::reports::{ReportApplier, ReportError};
+use super::stored::{StoredAlert, message_of};
+use super::template::AlertTemplate;
+use crate::bugs::bug;
+use crate::chat::features::room::paging::{
+    ALERTS_PER_REQUEST_MAX, LossCause, PostAlerts, PostKeyedAlert, ReportLostAlerts,
+};
+use crate::chat::features::room::webhooks::StoredWebhook;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::message_lookup::MessageLookup;
+use crate::chat::registers;
+use crate::types::alert::Report;
+use crate::types::event::Identity;
+use crate::types::secret::Secret;
+use crate::types::secret_link::SECRET_BYTES_MAX;
+use crate::wire::session::ErrorReason;
+
+/// How often a request that waits for this server to catch up is tried again.
+const RECHECK_DELAY: Duration = Duration::from_millis(50);
+/// How long a keyed report waits at most for the index of alerts.
+const INDEX_WAIT_MAX: Duration = Duration::from_secs(2);
+
+/// How a sender identifies its alerts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum AlertKind {
+    /// By a fingerprint and a start time, from which the IDs of their messages are derived.
+    Derived,
+    /// Only by a key, so that only the index of alerts leads to their messages.
+    Keyed,
+}
+
+/// An authenticated request with reports.
+struct Delivery<'a> {
+    webhook: StoredWebhook,
+    /// The user group that the webhook pages.
+    group: String,
+    reports: &'a [Report],
+    kind: AlertKind,
+}
+
+impl Delivery<'_> {
+    /// Takes the next step of the request.
+    fn run(self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if self.reports.len() > ALERTS_PER_REQUEST_MAX || !self.reports.iter().all(Report::is_valid)
+        {
+            return Err((ErrorReason::Invalid, "too many alerts, or one is too long".into()));
+        }
+
+        let stall_began_ms = stall_began_ms(context);
+        if stall_began_ms.is_some() && context.is_catching_up_after_stall() {
+            context.rerun_after(RECHECK_DELAY);
+            return Ok(());
+        }
+
+        let MessageLookup::Several(lines) = &context.lookup else {
+            self.start_lookup(context);
+            return Ok(());
+        };
+        let candidates: Vec<_> = lines.iter().filter_map(StoredAlert::of).collect();
+
+        let lookup = context.alert_lookup();
+        let needed_seq = self.needed_seq(context);
+        if needed_seq > lookup.durable_seq {
+            context.rerun_when_log_is_durable(needed_seq);
+            return Ok(());
+        }
+
+        // The message that the resolution should end may be among those that the index lacked.
+        let has_resolution = self.reports.iter().any(Report::is_resolved);
+        if self.kind == AlertKind::Keyed && has_resolution && !lookup.had_whole_index {
+            return Err(try_again("this server is still loading its alerts"));
+        }
+
+        context.require_writable_server()?;
+        self.apply(context, &candidates, stall_began_ms)
+    }
+
+    /// How far this server's log must be on disk for a read to have the reported alerts' state.
+    fn needed_seq(&self, context: &RequestContext<'_>) -> u64 {
+        let writes = &context.alert_posts().recent_writes;
+        let fingerprints = self.reports.iter().map(|report| report.fingerprint);
+        let seqs = fingerprints.map(|alert| writes.needed_seq(self.webhook.account, alert));
+        seqs.max().unwrap_or(0)
+    }
+
+    /// Starts the disk read, or waits for what that depends on. The request then runs again.
+    fn start_lookup(&self, context: &mut RequestContext<'_>) {
+        let waits_for_index = self.kind == AlertKind::Keyed
+            && !context.has_whole_alert_index()
+            && context.request_age() < INDEX_WAIT_MAX;
+        let needed_seq = self.needed_seq(context);
+
+        if waits_for_index {
+            context.rerun_after(RECHECK_DELAY);
+        } else if needed_seq > context.durable_seq() {
+            context.rerun_when_log_is_durable(needed_seq);
+        } else {
+            let messages = self.candidate_messages(context);
+            context.look_up_alerts(messages);
+        }
+    }
+
+    /// The messages that the reports may be about.
+    fn candidate_messages(&self, context: &RequestContext<'_>) -> Vec<Identity> {
+        let webhook = &self.webhook;
+        let open_alerts = &context.pushes().open_alerts;
+
+        // The index doesn't know the messages that have just changed, so all of those are read.
+        let just_changed = open_alerts.unread_in_room(webhook.room);
+        let mut messages: Vec<_> =
+            just_changed.filter(|message| message.account == webhook.account).collect();
+
+        for report in self.reports {
+            // A message may have none of the derived IDs, because retention made it use another
+            // time, or because its start differs.
+            messages.extend(open_alerts.find(webhook.account, report.fingerprint));
+            if self.kind == AlertKind::Derived {
+                let ids = AlertIds::of(report, context.clock_ms());
+                messages.extend(ids.to_look_up().map(|mid| message_of(webhook, mid)));
+            }
+        }
+
+        messages.sort_unstable();
+        messages.dedup();
+        messages
+    }
+
+    /// Applies every report that is acceptable, and refuses the request if some report is not.
+    fn apply(
+        self,
+        context: &mut RequestContext<'_>,
+        candidates: &[StoredAlert],
+        stall_began_ms: Option<u64>,
+    ) -> Result<(), Refusal> {
+        let Self { webhook, group, reports, kind } = self;
+        let account = webhook.account;
+        let may_be_outdated = context.may_be_outdated() && !bug!(AlertStateAssumed);
+
+        let errors: Vec<ReportError> = context.write_alerts(|writer| {
+            let template = AlertTemplate::new(writer.chat, writer.now_ms(), webhook, group);
+            let mut applier =
+                ReportApplier { writer, template, candidates, may_be_outdated, stall_began_ms };
+            let results = reports.iter().map(|report| match kind {
+                AlertKind::Derived => applier.apply(report),
+                AlertKind::Keyed => applier.apply_keyed(report),
+            });
+            results.filter_map(Result::err).collect()
+        });
+
+        // The session's next request waits until the linked servers have these alerts.
+        context.settle();
+
+        if errors.iter().any(|error| matches!(error, ReportError::TooFast)) {
+            context.report_lost_alerts(account, LossCause::TooFast);
+        }
+        match errors.into_iter().next() {
+            None => {
+                context.done();
+                Ok(())
+            }
+            Some(ReportError::TooFast) => Err(try_again("this webhook is sending too many alerts")),
+            Some(ReportError::MaybeAbandoned) => {
+                Err(try_again("this server was not running, so the request may be out of date"))
+            }
+            Some(ReportError::NotWritten(refusal)) => Err(refusal),
+        }
+    }
+}
+
+/// If the request may have waited during a stall of this server: the earliest time that another
+/// server's clock can have shown when the stall began, in Unix milliseconds.
+fn stall_began_ms(context: &RequestContext<'_>) -> Option<u64> {
+    if bug!(StaleReportApplied) {
+        return None;
+    }
+
+    let stalls = &context.alert_posts().stalls;
+    let age = stalls.age_for_session(context.now.time, context.session_began())?;
+    let age_ms = u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
+    Some(context.clock_ms().saturating_sub(age_ms).saturating_sub(context.max_skew_ms()))
+}
+
+/// A refusal after which senders retry, because it becomes HTTP 503.
+fn try_again(reason: &str) -> Refusal {
+    (ErrorReason::NotReady, format!("{reason}; send the same request again").into())
+}
+
+/// Finds the paging webhook with this secret, and the name of the user group that it pages.
+fn authenticate(
+    context: &RequestContext<'_>,
+    secret: &Secret,
+) -> Result<(StoredWebhook, String), Refusal> {
+    let state = context.state();
+    let key = context.token_key();
+    let webhook = StoredWebhook::authenticate(state, key, context.clock_ms(), secret)?;
+
+    match state.get(registers::paged_group(webhook.account)) {
+        Some(group) => Ok((webhook, group.to_owned())),
+        None => Err((ErrorReason::Invalid, "this webhook pages nobody".into())),
+    }
+}
+
+fn post_reports(
+    context: &mut RequestContext<'_>,
+    secret: &Secret,
+    reports: &[Report],
+    kind: AlertKind,
+) -> Result<(), Refusal> {
+    let (webhook, group) = authenticate(context, secret)?;
+    match (Delivery { webhook, group, reports, kind }).run(context) {
+        // `Busy` becomes HTTP 429, after which Alertmanager would give up.
+        Err((ErrorReason::Busy, _)) => Err(try_again("this server is overloaded")),
+        result => result,
+    }
+}
+
+fn secret_field(secret: &Secret) -> Vec<TextField<'_>> {
+    vec![TextField { what: "link", text: secret.reveal(), max: SECRET_BYTES_MAX }]
+}
+
+impl FeatureHandler for PostAlerts {
+    const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
+    const COST: u64 = 1;
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        secret_field(&self.secret)
+    }
+
+    fn has_bounded_list(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        post_reports(context, &self.secret, &self.reports, AlertKind::Derived)
+    }
+}
+
+impl FeatureHandler for PostKeyedAlert {
+    const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
+    const COST: u64 = PostAlerts::COST;
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        secret_field(&self.secret)
+    }
+
+    fn has_bounded_list(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        post_reports(context, &self.secret, std::slice::from_ref(&self.report), AlertKind::Keyed)
+    }
+}
+
+impl FeatureHandler for ReportLostAlerts {
+    const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
+    const COST: u64 = PostAlerts::COST;
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        secret_field(&self.secret)
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (webhook, _group) = authenticate(context, &self.secret)?;
+        context.report_lost_alerts(webhook.account, self.cause);
+        context.done();
+        Ok(())
+    }
+}

@@ -1,0 +1,158 @@
+//! Alerts that their sender identifies by a key.
+
+use super::{HOUR, Setup, Step, assert_must_retry, content_of, firing, resolved};
+use crate::chat::features::room::paging::PostKeyedAlert;
+use crate::chat::tests::world::Fsync;
+use crate::types::alert::Report;
+use crate::types::alert::State::{Acknowledged, Firing, Resolved};
+
+const KEY: u64 = 7;
+
+impl Setup {
+    fn keyed(&self, report: Report) -> PostKeyedAlert {
+        PostKeyedAlert::new(self.secret.clone(), report)
+    }
+
+    fn fire(&mut self) {
+        let request = self.keyed(firing(KEY));
+        assert_eq!(self.send(&request), "done");
+    }
+
+    fn resolve(&mut self) {
+        let request = self.keyed(Report { title: "up".into(), ..resolved(KEY) });
+        assert_eq!(self.send(&request), "done");
+    }
+}
+
+#[test]
+fn alert_is_one_message_until_it_resolves_and_then_gets_a_new_one() {
+    // Without a pause, the index never learns of the messages.
+    for pause_ms in [None, Some(100)] {
+        let mut setup = Setup::new();
+        let steps: [(Step, &[_]); 8] = [
+            (Setup::fire, &[(Firing, 0)]),
+            (Setup::fire, &[(Firing, 0)]),
+            (Setup::acknowledge, &[(Acknowledged, 1)]),
+            (Setup::fire, &[(Acknowledged, 1)]),
+            (Setup::resolve, &[(Resolved, 1)]),
+            (Setup::resolve, &[(Resolved, 1)]),
+            (Setup::fire, &[(Resolved, 1), (Firing, 0)]),
+            (Setup::fire, &[(Resolved, 1), (Firing, 0)]),
+        ];
+        for (index, (step, expected)) in steps.into_iter().enumerate() {
+            step(&mut setup);
+            if let Some(pause_ms) = pause_ms {
+                setup.world.pass_ms(pause_ms);
+            }
+            assert_eq!(setup.alerts(), expected, "step {index}, pause {pause_ms:?}");
+        }
+
+        let lines = setup.lines();
+        let first = content_of(&lines[0]).report;
+        assert_eq!(first.title, "disk", "a resolution keeps the text");
+        assert!(content_of(&lines[1]).report.started_ms > first.resolved_ms);
+    }
+}
+
+#[test]
+fn resolution_of_an_unknown_key_is_posted_once() {
+    let mut setup = Setup::new();
+    setup.resolve();
+    let written = setup.world.written.len();
+    setup.resolve();
+    assert_eq!(setup.alerts(), [(Resolved, 0)]);
+    assert_eq!(setup.world.written.len(), written);
+}
+
+#[test]
+fn concurrent_reports_see_each_other() {
+    let mut setup = Setup::new();
+    let fire = setup.keyed(firing(KEY));
+    let resolve = setup.keyed(resolved(KEY));
+
+    setup.race(&fire, &fire);
+    assert_eq!(setup.alerts(), [(Firing, 0)]);
+    setup.race(&resolve, &fire);
+    assert_eq!(setup.alerts(), [(Resolved, 0), (Firing, 0)]);
+    setup.resolve();
+    setup.race(&fire, &resolve);
+    assert_eq!(setup.alerts(), [(Resolved, 0); 3]);
+}
+
+#[test]
+fn report_waits_for_an_earlier_one_that_is_not_on_disk() {
+    let mut setup = Setup::new();
+    let fire = setup.keyed(firing(KEY));
+    let resolve = setup.keyed(resolved(KEY));
+
+    setup.world.fsync = Fsync::Manual;
+    let senders = [setup.start(&fire), setup.start(&resolve)];
+    setup.world.persist_all();
+
+    assert_eq!(senders.map(|sender| setup.response(sender)), ["done", "done"]);
+    assert_eq!(setup.alerts(), [(Resolved, 0)]);
+}
+
+#[test]
+fn alert_gets_a_new_message_after_a_day_and_a_resolution_ends_both() {
+    let mut setup = Setup::new();
+    setup.fire();
+    setup.acknowledge();
+
+    setup.skip(23 * HOUR);
+    setup.fire();
+    assert_eq!(setup.alerts(), [(Acknowledged, 1)]);
+
+    setup.skip(HOUR);
+    setup.fire();
+    assert_eq!(setup.alerts(), [(Acknowledged, 1), (Firing, 0)]);
+    setup.resolve();
+    assert_eq!(setup.alerts(), [(Resolved, 1), (Resolved, 0)]);
+}
+
+#[test]
+fn deleted_message_stays_deleted_and_the_alert_gets_a_new_one() {
+    let mut setup = Setup::new();
+    setup.fire();
+    let deleted = setup.lines()[0].identity();
+    setup.delete_newest();
+
+    setup.fire();
+    assert_eq!(setup.alerts(), [(Firing, 0)]);
+    assert_ne!(setup.lines()[0].identity(), deleted);
+}
+
+#[test]
+fn report_after_a_restart_waits_for_the_index() {
+    let mut setup = Setup::new();
+    setup.fire();
+    setup.acknowledge();
+    setup.restart();
+
+    let resolve = setup.keyed(resolved(KEY));
+    let sender = setup.start(&resolve);
+    setup.world.pass_ms(3000);
+    assert_eq!(setup.response(sender), "done");
+    assert_eq!(setup.alerts(), [(Resolved, 1)]);
+}
+
+#[test]
+fn only_a_firing_report_is_accepted_while_the_index_does_not_load() {
+    let mut setup = Setup::new();
+    setup.fire();
+    setup.restart();
+    setup.world.fsync = Fsync::Stuck;
+    setup.world.pass_ms(1);
+    assert!(!std::mem::take(&mut setup.world.reads).is_empty());
+    setup.world.fsync = Fsync::Immediate;
+
+    let resolve = setup.keyed(resolved(KEY));
+    let fire_other = setup.keyed(firing(KEY + 1));
+    let resolving = setup.start(&resolve);
+    let firing_other = setup.start(&fire_other);
+    setup.world.pass_ms(3000);
+
+    assert_must_retry(&setup.response(resolving));
+    assert_eq!(setup.response(firing_other), "done");
+    assert_eq!(setup.alerts(), [(Firing, 0); 2]);
+}

@@ -1,0 +1,90 @@
+//! The alerts that say that other alerts may be lost.
+
+use super::{HOUR, Setup, Step, content_of, firing};
+use crate::chat::features::room::paging::{LossCause, ReportLostAlerts};
+use crate::chat::tests::world::Fsync;
+use crate::store::Rows;
+use crate::types::alert::State;
+use crate::types::loss_texts;
+
+impl Setup {
+    fn lose(&mut self, cause: LossCause) {
+        let request = ReportLostAlerts::new(self.secret.clone(), cause);
+        assert_eq!(self.send(&request), "done");
+        self.world.pass_ms(100);
+    }
+
+    /// The cause of each loss alert.
+    fn losses(&self) -> Vec<LossCause> {
+        let lines = self.lines();
+        let fingerprints = lines.iter().map(|line| content_of(line).report.fingerprint);
+        fingerprints.filter_map(LossCause::of_fingerprint).collect()
+    }
+}
+
+#[test]
+fn each_cause_gets_one_open_alert_that_can_be_translated() {
+    let causes = [
+        LossCause::TooLarge,
+        LossCause::Invalid,
+        LossCause::TimedOut,
+        LossCause::TooFast,
+        LossCause::TooManyOpen,
+    ];
+    let mut setup = Setup::new();
+    for cause in causes.into_iter().chain(causes) {
+        setup.lose(cause);
+    }
+
+    assert_eq!(setup.losses(), causes);
+    assert_eq!(setup.alerts(), [(State::Firing, 0); 5]);
+    for line in setup.lines() {
+        let report = content_of(&line).report;
+        assert!(report.is_valid());
+        assert!(loss_texts::find(&report.title).is_some());
+        assert!(loss_texts::find(&report.description).is_some());
+    }
+}
+
+#[test]
+fn next_alert_comes_a_day_later_even_after_a_restart_and_if_the_first_has_ended() {
+    let endings: [(Step, usize); 2] = [(Setup::acknowledge, 1), (Setup::delete_newest, 0)];
+    for (end, remaining) in endings {
+        let mut setup = Setup::new();
+        setup.lose(LossCause::TooLarge);
+        end(&mut setup);
+
+        setup.restart();
+        setup.skip(23 * HOUR);
+        setup.lose(LossCause::TooLarge);
+        assert_eq!(setup.losses().len(), remaining);
+
+        setup.skip(2 * HOUR);
+        setup.lose(LossCause::TooLarge);
+        assert_eq!(setup.losses().len(), remaining + 1);
+    }
+}
+
+#[test]
+fn alert_is_posted_later_if_the_disk_fails_at_first() {
+    let mut setup = Setup::new();
+    setup.world.fsync = Fsync::Stuck;
+    let request = ReportLostAlerts::new(setup.secret.clone(), LossCause::Invalid);
+    assert_eq!(setup.send(&request), "done");
+    setup.world.read_done(Rows::Failed("bad sector".into()));
+    setup.world.fsync = Fsync::Immediate;
+    assert!(setup.losses().is_empty());
+
+    setup.world.pass_ms(2000);
+    assert_eq!(setup.losses(), [LossCause::Invalid]);
+}
+
+#[test]
+fn storm_that_overflows_the_memory_causes_one_alert() {
+    let mut setup = Setup::new();
+    for wave in 0..3 {
+        assert_eq!(setup.report_all(wave * 1500..(wave + 1) * 1500, firing), "done");
+        setup.skip(HOUR);
+    }
+    assert_eq!(setup.losses(), [LossCause::TooManyOpen]);
+}

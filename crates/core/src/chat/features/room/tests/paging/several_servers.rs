@@ -1,0 +1,236 @@
+//! Reports to a cluster in which a server is down, cut off or frozen.
+
+use super::{alert_lines, assert_must_retry, batches, firing, resolved, secret, states_on};
+use crate::chat::features::members::user_groups::SetUserGroup;
+use crate::chat::features::room::paging::{
+    CreatePagingWebhook, LossCause, PostAlerts, PostKeyedAlert, ReportLostAlerts,
+};
+use crate::chat::features::room::webhooks::CreateWebhook;
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{Feature, Open};
+use crate::chat::tests::cluster::{Cluster, User};
+use crate::chat::tests::transcript::show;
+use crate::chat::tests::world::numbered_request;
+use crate::io::Input;
+use crate::replica::Replica;
+use crate::types::alert::Report;
+use crate::types::alert::State::{self, Firing, Resolved};
+use crate::types::id::{LinkId, RoomId, ServerName};
+use crate::types::secret::Secret;
+use crate::wire::session::{Line, Mode, Request};
+
+/// The server that the tests freeze, cut off or kill.
+const THIRD: usize = 2;
+
+/// Three servers, with a paging webhook.
+struct Setup {
+    cluster: Cluster,
+    secret: Secret,
+}
+
+impl Setup {
+    fn new() -> Self {
+        let (mut cluster, owner) = Cluster::new();
+        let name = ServerName::new("s1").unwrap();
+        let address = Some("https://chat.example".to_owned());
+        cluster.servers.input(0, Input::WebAddresses(vec![(name, address)]));
+
+        cluster.request(&owner, |request, _| {
+            Request::from(Open { request, room: "ops".into(), last: 0, mode: Mode::Join })
+        });
+        let members = Some(vec![UserRef::Account(owner.account)]);
+        cluster.succeeds(&owner, &SetUserGroup::new("crew".into(), members, None));
+        let webhook = CreateWebhook::new(RoomId::public("ops"), "pager".into());
+        cluster.succeeds(&owner, &CreatePagingWebhook::new(webhook, "crew".into()));
+
+        let secret = secret(&cluster.update());
+        Self { cluster, secret }
+    }
+
+    fn alerts(&self, reports: &[Report]) -> PostAlerts {
+        PostAlerts::new(self.secret.clone(), reports.to_vec())
+    }
+
+    fn keyed(&self, report: Report) -> PostKeyedAlert {
+        PostKeyedAlert::new(self.secret.clone(), report)
+    }
+
+    /// Sends a request in a session of its own, which is returned.
+    fn start(&mut self, server: usize, request: &impl Feature) -> User {
+        let sender = self.cluster.connect(server);
+        let input = Input::Request(sender.session, numbered_request(1, request));
+        self.cluster.servers.input(server, input);
+        self.cluster.servers.settle();
+        sender
+    }
+
+    fn response(&mut self, sender: &User) -> String {
+        let last = self.cluster.take(sender).last().map(show).unwrap_or_default();
+        last.trim_start_matches("#1 ").to_owned()
+    }
+
+    #[track_caller]
+    fn succeeds(&mut self, server: usize, request: &impl Feature) {
+        let sender = self.start(server, request);
+        self.cluster.pass(100);
+        assert_eq!(self.response(&sender), "done");
+    }
+
+    /// Stops the third server for so long that the others close their links to it.
+    fn freeze(&mut self) -> Option<Replica> {
+        let frozen = self.cluster.servers.replicas[THIRD].take();
+        self.cluster.servers.unlink(THIRD);
+        self.cluster.pass(12_000);
+        frozen
+    }
+
+    /// Resumes the third server, which finds a request before it notices that its links are gone.
+    /// Returns the response.
+    fn thaw_with(
+        &mut self,
+        frozen: Option<Replica>,
+        request: &impl Feature,
+        relinks: bool,
+    ) -> String {
+        self.cluster.servers.replicas[THIRD] = frozen;
+        let sender = self.start(THIRD, request);
+        assert_eq!(self.response(&sender), "", "the request waits");
+
+        // The first link is between the other two servers.
+        for link in [LinkId(2), LinkId(3)] {
+            self.cluster.servers.input(THIRD, Input::LinkDown(link));
+        }
+        if !relinks {
+            self.cluster.pass(6000);
+        }
+        self.cluster.heal();
+        self.response(&sender)
+    }
+
+    /// The states of the alerts, on which all servers must agree.
+    fn states(&mut self) -> Vec<State> {
+        self.cluster.pass(3000);
+        let disks = &self.cluster.servers.disks;
+        assert!(disks.iter().all(|disk| states_on(disk) == states_on(&disks[0])));
+        states_on(&disks[0]).into_iter().map(|(state, _)| state).collect()
+    }
+}
+
+#[test]
+fn growing_group_is_accepted_and_repeated_in_full_while_a_server_is_down() {
+    const GROUP: u64 = 700;
+    const ROUNDS: u64 = 8;
+    let mut setup = Setup::new();
+    for request in batches(&setup.secret, 0..GROUP, firing) {
+        setup.succeeds(0, &request);
+    }
+    setup.cluster.servers.kill(THIRD);
+
+    for round in 1..=ROUNDS {
+        setup.cluster.pass(16_000);
+        for request in batches(&setup.secret, 0..GROUP + round, firing) {
+            setup.succeeds(0, &request);
+        }
+    }
+
+    let lines = alert_lines(&setup.cluster.servers.disks[0]);
+    let is_edited =
+        |line: &Line| line.event.details().annotations.is_some_and(|state| state.edit.is_some());
+    assert_eq!(lines.len() as u64, GROUP + ROUNDS);
+    assert!(lines.iter().all(is_edited), "the state of each alert was repeated");
+}
+
+#[test]
+fn abandoned_firing_report_does_not_reopen_a_resolved_alert() {
+    for relinks in [true, false] {
+        let mut setup = Setup::new();
+        let fire = setup.alerts(&[firing(1)]);
+        let resolve = setup.alerts(&[resolved(1)]);
+
+        let frozen = setup.freeze();
+        setup.succeeds(0, &fire);
+        setup.succeeds(0, &resolve);
+        let response = setup.thaw_with(frozen, &fire, relinks);
+
+        // A server that stays cut off doesn't know the alert, so it has to accept it.
+        assert!(response.starts_with(if relinks { "NotReady" } else { "done" }), "{response}");
+        assert_eq!(setup.states(), [Resolved], "relinks: {relinks}");
+    }
+}
+
+#[test]
+fn abandoned_resolution_does_not_end_a_firing_alert_but_its_retry_does() {
+    for relinks in [true, false] {
+        let mut setup = Setup::new();
+        let fire = setup.alerts(&[firing(1)]);
+        let resolve = setup.alerts(&[resolved(1)]);
+        setup.succeeds(0, &fire);
+
+        let frozen = setup.freeze();
+        setup.succeeds(0, &resolve);
+        setup.succeeds(0, &fire);
+        assert_must_retry(&setup.thaw_with(frozen, &resolve, relinks));
+        assert_eq!(setup.states(), [Firing], "relinks: {relinks}");
+
+        setup.succeeds(THIRD, &resolve);
+        assert_eq!(setup.states(), [Resolved], "relinks: {relinks}");
+    }
+}
+
+#[test]
+fn unknown_firing_alert_is_accepted_after_a_stall_although_its_request_is_refused() {
+    let mut setup = Setup::new();
+    let request = setup.alerts(&[resolved(1), firing(2)]);
+    let frozen = setup.freeze();
+    assert_must_retry(&setup.thaw_with(frozen, &request, true));
+    assert_eq!(setup.states(), [Firing]);
+}
+
+#[test]
+fn keyed_alert_fires_after_a_stall_unless_it_was_resolved_during_it() {
+    let mut setup = Setup::new();
+    let fire = setup.keyed(firing(1));
+    let resolve = setup.keyed(resolved(1));
+    let frozen = setup.freeze();
+    setup.succeeds(0, &fire);
+    setup.succeeds(0, &resolve);
+    assert_must_retry(&setup.thaw_with(frozen, &fire, true));
+    assert_eq!(setup.states(), [Resolved]);
+
+    let mut setup = Setup::new();
+    let fire = setup.keyed(firing(1));
+    let resolve = setup.keyed(resolved(1));
+    setup.succeeds(0, &fire);
+    setup.succeeds(0, &resolve);
+    setup.cluster.pass(10_000);
+    let frozen = setup.freeze();
+    assert_eq!(setup.thaw_with(frozen, &fire, true), "done");
+    assert_eq!(setup.states(), [Resolved, Firing]);
+}
+
+#[test]
+fn resolution_on_the_other_side_of_a_partition_ends_a_keyed_alert() {
+    let mut setup = Setup::new();
+    let fire = setup.keyed(firing(1));
+    let resolve = setup.keyed(resolved(1));
+
+    setup.cluster.isolate_third();
+    setup.succeeds(0, &fire);
+    setup.cluster.pass(10_000);
+    setup.succeeds(THIRD, &resolve);
+    setup.cluster.heal();
+    assert_eq!(setup.states(), [Resolved, Resolved]);
+}
+
+#[test]
+fn servers_that_report_a_loss_at_once_post_one_alert() {
+    let mut setup = Setup::new();
+    let request = ReportLostAlerts::new(setup.secret.clone(), LossCause::TooLarge);
+
+    setup.cluster.servers.is_partitioned = true;
+    for server in 0..=THIRD {
+        setup.start(server, &request);
+    }
+    setup.cluster.servers.is_partitioned = false;
+    assert_eq!(setup.states(), [Firing]);
+}
