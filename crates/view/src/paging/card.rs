@@ -69,7 +69,7 @@ impl Paging {
         let paged = if paged_at_once.is_some() && !skipped_group {
             Vec::new()
         } else {
-            entry.attention.urgent_for.iter().map(author).collect()
+            entry.attention.reached_by_alert().map(author).collect()
         };
 
         let escalation = fallback.map(|fallback| {
