@@ -81,8 +81,8 @@ pub use identity::{IdentitySummary, OfferedIdentity};
 pub use invitation::{ChatSummary, InvitationSummary};
 pub use message::{ComposerMode, Focus, MessageStatus, Quote, ReactionSummary, Thread};
 pub use paging::{
-    AlertCard, AlertState, Fallback, NotifiedMessage, NtfyFailure, NtfyStatus, OnCall, PagingAction,
-    PagingProblem, PagingState, PagingWebhook, Reach,
+    AlertCard, AlertState, Fallback, NotifiedMessage, NtfyFailure, NtfyStatus, OnCall,
+    PagingAction, PagingProblem, PagingState, PagingWebhook, Reach,
 };
 pub use people::{
     CustomEmoji, PeopleAction, PeopleChange, PeopleSearch, PeopleState, Profile, ProfileStatus,

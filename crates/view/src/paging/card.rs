@@ -4,17 +4,17 @@
 //! current fallback, and at once whenever nobody in the group can be reached. So a card goes by the
 //! loaded settings if they are newer than the alert.
 
-use chatty_protocol::types::loss_texts;
 use chatty_protocol::id::AccountId;
 use chatty_protocol::types::alert::{AlertContent, Fallback, PAGES_FOR_MS, State, acknowledgers};
+use chatty_protocol::types::loss_texts;
 use chatty_protocol::types::strings::name::fold;
 
 use super::Paging;
-use crate::translation::translate;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{AlertCard, AlertState, Author, TimelineEntry, Urgency};
 use crate::session::Session;
+use crate::translation::translate;
 
 const MINUTE_MS: u64 = 60_000;
 

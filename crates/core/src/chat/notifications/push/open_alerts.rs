@@ -116,11 +116,6 @@ impl OpenAlerts {
             && self.index.incomplete().all(|(other_room, _)| other_room != room)
     }
 
-    /// The open alerts of one room, except those that are left out.
-    pub(crate) fn in_room(&self, room: RoomId) -> impl Iterator<Item = (Identity, &OpenAlert)> {
-        self.open.in_room(room)
-    }
-
     /// The changed messages of a room that have not been read from the disk yet, so that what is in
     /// memory may be wrong about them. A request that changes alerts must read them itself.
     pub(crate) fn unread_in_room(&self, room: RoomId) -> impl Iterator<Item = Identity> {

@@ -13,6 +13,9 @@ use crate::bugs::bug;
 use crate::chat::features::Refusal;
 use crate::types::alert::{AlertContent, PAGES_FOR_MS, Report};
 
+/// A key's resolution that follows another within this time is a retry, or a copy for another server.
+const RESOLUTION_REPEAT_MS: u64 = 60_000;
+
 /// Why a report was not applied.
 pub(super) enum ReportError {
     /// The webhook's budget is used up.
@@ -143,12 +146,6 @@ impl ReportApplier<'_, '_> {
         messages: &[&StoredAlert],
     ) -> Result<(), ReportError> {
         let now_ms = self.writer.now_ms();
-        let Some(newest) = messages.last() else {
-            let now_ms = Some(now_ms);
-            let report = Report { started_ms: now_ms, resolved_ms: now_ms, ..report.clone() };
-            return self.post_keyed(report);
-        };
-
         let mut has_changed = false;
         for stored in messages {
             let Some(content) = stored.resolved_at(now_ms) else { continue };
@@ -156,7 +153,22 @@ impl ReportApplier<'_, '_> {
             self.writer.edit(stored, &content, EditReason::StateChanged)?;
             has_changed = true;
         }
-        if has_changed { Ok(()) } else { self.repeat(newest) }
+        if has_changed {
+            return Ok(());
+        }
+
+        // The key may have fired again at a server that this one can't reach. Only a message with
+        // the current time ends that alert after the merge.
+        let is_repeat = |stored: &StoredAlert| {
+            let resolved_ms = stored.report().and_then(|shown| shown.resolved_ms).unwrap_or(0);
+            !self.may_be_outdated || now_ms.saturating_sub(resolved_ms) < RESOLUTION_REPEAT_MS
+        };
+        if let Some(newest) = messages.last().filter(|newest| is_repeat(newest)) {
+            return self.repeat(newest);
+        }
+
+        let now_ms = Some(now_ms);
+        self.post_keyed(Report { started_ms: now_ms, resolved_ms: now_ms, ..report.clone() })
     }
 
     fn post_keyed(&mut self, report: Report) -> Result<(), ReportError> {
