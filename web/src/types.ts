@@ -334,10 +334,12 @@ lasted_ms: number | null,
 group: string,
 /** Whom it paged first. */
 paged: Array<Author>,
-/** The fallback group when it fired, and from which Unix millisecond that is paged. */
+/** The fallback group, and from which Unix millisecond that is paged. */
 escalation: [string, number] | null,
 /** Whether the fallback group was paged at once, because nobody else could be reached. */
 skipped_group: boolean,
+/** Whether nobody in its group can be reached now, so that the fallback group doesn't wait. */
+is_group_unreachable: boolean,
 /** Whether nobody could be paged when it fired. */
 is_unpaged: boolean,
 /** When its pages stop, in Unix milliseconds. */
@@ -1140,6 +1142,19 @@ requires_at: boolean,
 silences_urgent: boolean,
 };
 
+export type NotifiedMessage = {
+/** The message's link, as in the notification. */
+link: string,
+/** Where it was sent. */
+conversation: ConversationId,
+/** Whether it still waits for an acknowledgement. */
+is_waiting: boolean,
+/** If it no longer waits: how many open alerts its page still stands for. With none, remove the notification. */
+other_alerts: number,
+};
+
+export type NtfyFailure = "refused" | "unreachable";
+
 export type NtfyStatus = {
 /** Its server, or `None` if there is no subscription. */
 host: string | null,
@@ -1202,8 +1217,12 @@ webhooks: Array<PagingWebhook>,
 fallbacks: Array<[string, Fallback]>,
 /** The user's ntfy subscription. */
 ntfy: NtfyStatus,
+/** Why pages don't get through to it, if they don't. */
+ntfy_failure: NtfyFailure | null,
 /** The status of the latest change or test. */
 status: RequestStatus,
+/** What has become of the latest urgent notifications, oldest first. */
+notified: Array<NotifiedMessage>,
 };
 
 export type PagingWebhook = {

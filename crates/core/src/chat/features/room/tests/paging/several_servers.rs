@@ -220,6 +220,14 @@ fn resolution_on_the_other_side_of_a_partition_ends_a_keyed_alert() {
     setup.succeeds(THIRD, &resolve);
     setup.cluster.heal();
     assert_eq!(setup.states(), [Resolved, Resolved]);
+
+    // The same must work when both sides already have a resolved message of the key.
+    setup.cluster.isolate_third();
+    setup.succeeds(0, &fire);
+    setup.cluster.pass(70_000);
+    setup.succeeds(THIRD, &resolve);
+    setup.cluster.heal();
+    assert_eq!(setup.states(), [Resolved; 4]);
 }
 
 #[test]
