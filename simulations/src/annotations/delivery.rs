@@ -8,6 +8,7 @@ use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RoomId, SessionId};
 use chatty_core::session::{Item, Line, RawUpdate};
 use chatty_core::store::Entry;
+use chatty_core::types::attention::ACKNOWLEDGEMENT;
 use chatty_core::types::message::{Annotations, MessageUpdate};
 use chatty_core::vector::Vector;
 
@@ -163,7 +164,13 @@ impl Delivery<'_> {
             }
         }
 
+        // One request acknowledges all alerts of a room, so the ledger has no action for each.
+        let is_acknowledged_alert =
+            |emoji: &str| message.account.is_webhook() && emoji == ACKNOWLEDGEMENT;
         for reaction in &annotations.reactions {
+            if is_acknowledged_alert(&reaction.emoji) {
+                continue;
+            }
             for (user, _) in &reaction.users {
                 let adds = |action: &&Action| match &action.intent {
                     Intent::React(it) => {

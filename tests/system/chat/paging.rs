@@ -111,7 +111,9 @@ fn alert_changes_in_place_and_health_says_when_nobody_can_be_paged() {
         [&message["alert"]["unpaged"], &message["alert"]["labels"]["host"]],
         [&json!(true), &json!("@bob")]
     );
-    assert_eq!([&message["room_mention"], &message["urgent_for"]], [&Value::Null; 2]);
+    assert_eq!(message["room_mention"], Value::Null);
+    let recipients = message["urgent_for"].as_array().unwrap().iter().map(|user| &user["nick"]);
+    assert_eq!(Vec::from_iter(recipients), ["bob", "cid"], "they find it in Activity later");
     assert_eq!(team.ann.ok(&["activity"]), [] as [Value; 0], "its text mentions nobody");
 
     // A false resolution is undone, and a restarted Prometheus resolves it under another start.

@@ -218,7 +218,7 @@ pub struct GetPaging {}
 /// them. It is for a client without Activity, because `WatchActivity` includes the pages.
 ///
 /// - Response: `Done`. Then an `Alert` (74) follows for each page.
-#[request(254, Reads)]
+#[request(251, Reads)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct WatchPages {}

@@ -104,13 +104,16 @@ pub(in crate::scenarios::push) fn the_push_service_asks_to_wait(
     team.report(0, Timed(1), Firing)?;
     team.expect_unreachable("while no page gets through")?;
 
-    for server in 0..3 {
-        let attempts = team.world.attempts.iter().filter(|attempt| attempt.server == server);
+    // These are browsers, whose push services limit each subscription by itself.
+    for (server, device) in (0..3).flat_map(|server| [(server, BOB), (server, CID)]) {
+        let attempts = team.world.attempts.iter().filter(|attempt| {
+            attempt.server == server && attempt.push.subscription.endpoint.ends_with(device)
+        });
         let times: Vec<_> = attempts.map(|attempt| attempt.at).collect();
         // Pages that leave together can't know of each other's answer.
         let mut gaps = times.windows(2).map(|pair| pair[1].since(pair[0]));
         let waits = gaps.all(|gap| gap.is_zero() || gap >= RETRY_AFTER);
-        let what = format!("a server sends nothing to a host that it waits for: {times:?}");
+        let what = format!("a server sends nothing to a subscription that it waits for: {times:?}");
         team.world.stage.require(&what, waits)?;
     }
 
