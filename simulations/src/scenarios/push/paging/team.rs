@@ -40,6 +40,9 @@ pub(super) const FAILED_WITHIN: u64 = 240;
 pub(super) const AGREED_WITHIN: u64 = 30;
 /// The most that two servers' clocks may differ.
 pub(super) const CLOCK_SKEW: Duration = Duration::from_secs(2);
+/// How often, and how many times, the gateway checks whether a server has applied a change.
+const APPLY_POLL: Duration = Duration::from_millis(2);
+const APPLY_POLLS_MAX: usize = 500;
 /// Enough seconds for every server's clock to order two reports correctly.
 pub(super) const BETWEEN_REPORTS: u64 = CLOCK_SKEW.as_secs() + 1;
 /// How often a user asks for a test before the server must have sent one.
@@ -172,12 +175,28 @@ impl<'a, 'b> Team<'a, 'b> {
     /// Sends a webhook's request as the gateway does, and waits until the linked servers have its
     /// result. It is inconclusive if the server refuses.
     pub(super) fn post(&mut self, server: usize, feature: &impl Feature) -> ScenarioResult {
+        self.await_acknowledged_changes(server)?;
+
         let stage = &mut self.world.stage;
         let sender = stage.connect(server);
         let Item::Done(_) = stage.request_feature(sender, feature)? else {
             return Err(ScenarioStop::Inconclusive);
         };
         stage.call(sender, |request| Request::Ping(Plain { request })).map(drop)
+    }
+
+    /// Like the gateway, waits briefly until a server has applied what it has confirmed to others.
+    fn await_acknowledged_changes(&mut self, server: usize) -> ScenarioResult {
+        for _ in 0..APPLY_POLLS_MAX {
+            let replica = self.world.stage.world.servers[server].replica.as_ref();
+            if replica
+                .is_none_or(|replica| replica.durable().covers_all(&replica.unapplied_changes()))
+            {
+                break;
+            }
+            self.world.stage.advance(APPLY_POLL)?;
+        }
+        Ok(())
     }
 
     /// Reports an alert to a server, through the team's webhook.
@@ -362,10 +381,19 @@ impl<'a, 'b> Team<'a, 'b> {
         states: &[State],
         when: &str,
     ) -> ScenarioResult {
-        let what = format!("{when}, the messages of alert {fingerprint} are {states:?}");
-        self.eventually(AGREED_WITHIN, &what, |team| {
-            (0..3).all(|server| states_of(&team.alerts(server), fingerprint) == states)
-        })
+        let shown =
+            |team: &Self| [0, 1, 2].map(|server| states_of(&team.alerts(server), fingerprint));
+        for _ in 0..AGREED_WITHIN {
+            if shown(self).iter().all(|shown| shown == states) {
+                return Ok(());
+            }
+            self.world.run(1)?;
+        }
+
+        let shown = shown(self);
+        let what =
+            format!("{when}, the messages of alert {fingerprint} are {states:?}, not {shown:?}");
+        self.world.stage.require(&what, shown.iter().all(|shown| shown == states))
     }
 
     /// Requires that every server comes to show what the sender has last reported.

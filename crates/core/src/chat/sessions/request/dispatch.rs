@@ -102,6 +102,12 @@ impl Chat {
             // The client has no human reader, so what it receives stays unread.
             (Phase::New, Request::Unattended(_)) => session.client.unattended = true,
             (Phase::New, request) if is_login(&request) => self.log_in(node, now, id, &request),
+            // A webhook's session pings to learn when the linked servers have its alerts.
+            (Phase::New, request @ Request::Ping(_))
+                if session.causal.settling.is_some() && !bug!(AlertConfirmedEarly) =>
+            {
+                self.queue_and_pump(node, now, id, request);
+            }
             // These requests skip the queue. Reading a server's status and verifying its disk need
             // no account. A client that was told that this server is dead checks that with a ping,
             // even while it is attaching.
@@ -403,7 +409,8 @@ fn can_execute_next(session: &Session, node: &Node) -> bool {
     // Most requests must see the session's earlier writes. Those have "settled" once they are on
     // this server's disk and, where necessary, have reached the other servers.
     let durable = node.broadcast.durable().upto(node.own_log());
-    is_pipelined(&next.request) || session.has_settled(node, durable)
+    let is_webhooks_ping = session.phase == Phase::New && matches!(next.request, Request::Ping(_));
+    (is_pipelined(&next.request) && !is_webhooks_ping) || session.has_settled(node, durable)
 }
 
 /// Whether a session that can't execute anything now has work left, so that it must be resumed

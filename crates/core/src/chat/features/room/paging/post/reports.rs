@@ -157,14 +157,19 @@ impl ReportApplier<'_, '_> {
             return Ok(());
         }
 
-        // The key may have fired again at a server that this one can't reach. Only a message with
+        // The key may have fired again at a server that this one can't reach. Only a resolution with
         // the current time ends that alert after the merge.
-        let is_repeat = |stored: &StoredAlert| {
-            let resolved_ms = stored.report().and_then(|shown| shown.resolved_ms).unwrap_or(0);
-            !self.may_be_outdated || now_ms.saturating_sub(resolved_ms) < RESOLUTION_REPEAT_MS
-        };
-        if let Some(newest) = messages.last().filter(|newest| is_repeat(newest)) {
-            return self.repeat(newest);
+        let resolved =
+            messages.iter().filter_map(|stored| Some((*stored, stored.content.as_ref()?)));
+        if let Some((stored, content)) =
+            resolved.max_by_key(|(_, content)| content.report.resolved_ms)
+        {
+            let resolved_ms = content.report.resolved_ms.unwrap_or(0);
+            if !self.may_be_outdated || now_ms.saturating_sub(resolved_ms) < RESOLUTION_REPEAT_MS {
+                let mut content = content.clone();
+                content.report.resolved_ms = Some(now_ms.max(resolved_ms));
+                return self.repeat_as(stored, &content);
+            }
         }
 
         let now_ms = Some(now_ms);
@@ -183,7 +188,18 @@ impl ReportApplier<'_, '_> {
     /// Handles a report that agrees with a message. The state is written again only if another
     /// server may have a different one.
     fn repeat(&mut self, stored: &StoredAlert) -> Result<(), ReportError> {
-        let Some(content) = &stored.content else { return Ok(()) };
+        match &stored.content {
+            Some(content) => self.repeat_as(stored, content),
+            None => Ok(()),
+        }
+    }
+
+    /// Like [`Self::repeat`], with a `content` that has the same state as the stored one.
+    fn repeat_as(
+        &mut self,
+        stored: &StoredAlert,
+        content: &AlertContent,
+    ) -> Result<(), ReportError> {
         if !self.may_be_outdated {
             return Ok(());
         }
