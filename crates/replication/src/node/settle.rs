@@ -16,12 +16,15 @@
 //! A peer that is gone or does not answer in time is skipped. The event is then settled
 //! *provisionally*, from what is here, as in a partition. A dead server has told its clients
 //! nothing that this server lacks.
+//!
+//! A [`PeerCheck`] is the same exchange without an event, for a server that is about to rely on
+//! what it has.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use chatty_protocol::bugs::bug;
-use chatty_protocol::types::id::{EventId, LinkId, Log};
+use chatty_protocol::types::id::{EventId, LinkId, Log, Origin};
 use chatty_protocol::types::time::{Now, Time};
 use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::frame::{Frame, SETTLES_FROM, Settle, Settled};
@@ -52,9 +55,20 @@ pub(super) struct Settling {
     waiters: BTreeMap<(LinkId, EventId), Time>,
     /// Events that this server has confirmed to peers, and is still writing to its disk.
     confirmed: Vector,
-    /// How many events were settled provisionally. Only tests and model checks read this, but every
-    /// build counts it.
+    /// How many events were settled provisionally.
     provisional_count: u64,
+}
+
+/// A request to every linked peer, at any site, to confirm that this server has all its events.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct PeerCheck {
+    /// The check is over once this is settled.
+    pub event: EventId,
+    pub began: Time,
+    /// The number of provisionally settled events when it began, or `None` if it could not begin.
+    provisional_before: Option<u64>,
 }
 
 /// An event that is not settled yet.
@@ -182,7 +196,37 @@ impl Node {
         // Only the peers at this site are asked, and only those that are new enough. An older
         // server would skip the request, and never answer.
         let asked_peers = self.local_links().filter(|(_, peer)| peer.minor >= SETTLES_FROM);
-        let unanswered: BTreeSet<LinkId> = asked_peers.map(|(link, _)| *link).collect();
+        let links = asked_peers.map(|(link, _)| *link).collect();
+        self.ask_peers(now, event, links);
+    }
+
+    /// Starts to fetch everything that the linked peers have accepted so far.
+    #[doc(hidden)]
+    pub fn check_peers(&mut self, now: Now) -> PeerCheck {
+        // Every peer has the first 0 events of any log, and so answers at once. The log is made up,
+        // so that a late answer to another request can't count for this one.
+        let log = Log::of(Origin::at(now.wall_ms, self.rng.bits128()));
+        let event = EventId { log, seq: 0 };
+
+        let has_space = self.settling.pending.len() < PENDING_MAX;
+        let links: BTreeSet<LinkId> = self.links.keys().copied().collect();
+        if has_space && !links.is_empty() {
+            self.ask_peers(now, event, links);
+        }
+
+        let provisional_before = has_space.then_some(self.settling.provisional_count);
+        PeerCheck { event, began: now.time, provisional_before }
+    }
+
+    /// Whether a check is over, and no peer has been skipped since it began, for it or for any
+    /// event.
+    #[doc(hidden)]
+    pub fn has_passed(&self, check: PeerCheck) -> bool {
+        self.is_settled(check.event)
+            && check.provisional_before == Some(self.settling.provisional_count)
+    }
+
+    fn ask_peers(&mut self, now: Now, event: EventId, unanswered: BTreeSet<LinkId>) {
         let slowest_round_trip =
             unanswered.iter().map(|link| self.round_trip(*link)).max().unwrap_or_default();
         for link in &unanswered {

@@ -34,6 +34,27 @@ impl RequestContext<'_> {
         self.chat.alert_posts.stalls.is_catching_up(self.node, self.now.time)
     }
 
+    /// Fetches what the linked servers have accepted, and returns whether all have confirmed that
+    /// nothing is missing. If it returns `None`, the handler must return, and runs again later.
+    ///
+    /// A session stands for one HTTP request, whose reports all exist before the first is sent. So
+    /// one check is enough for the session, unless this server has stalled since.
+    pub(crate) fn check_peers(&mut self) -> Option<bool> {
+        let stalls = &self.chat.alert_posts.stalls;
+        let session = self.chat.sessions.all.get_mut(&self.id)?;
+
+        let earlier = session.requests.peer_check.filter(|check| !stalls.ended_after(check.began));
+        let check = earlier.unwrap_or_else(|| self.node.check_peers(self.now));
+        session.requests.peer_check = Some(check);
+        if self.node.is_settled(check.event) {
+            return Some(self.node.has_passed(check));
+        }
+
+        session.causal.settling = Some(check.event);
+        self.rerun_when_durable();
+        None
+    }
+
     /// Whether the index of alerts is complete. After a start, it first has to be filled from the
     /// disk and from the other servers.
     pub(crate) fn has_whole_alert_index(&self) -> bool {

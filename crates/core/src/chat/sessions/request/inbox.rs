@@ -13,6 +13,7 @@ use super::disk_reads::ReadPurpose;
 use super::rate_limit::TokenBucket;
 use crate::chat::sessions::{Sessions, request::size};
 use crate::config::Limits;
+use crate::node::settle::PeerCheck;
 use crate::types::id::{Mid, ReadToken, SessionId};
 use crate::types::time::{Key, Time};
 use crate::wire::session::Request;
@@ -61,6 +62,8 @@ pub(crate) struct RequestState {
     /// its event if it was found.
     pub(crate) looked_up: Option<(Mid, Option<Key>)>,
     pub(crate) alert_lookup: AlertLookup,
+    /// The check on which a webhook's session relies for the state of its alerts.
+    pub(crate) peer_check: Option<PeerCheck>,
     /// Whether the first request in `inbox` waits for a timer.
     pub(crate) is_delayed: bool,
 }
@@ -76,6 +79,7 @@ impl RequestState {
             awaited: None,
             looked_up: None,
             alert_lookup: AlertLookup::NONE,
+            peer_check: None,
             is_delayed: false,
         }
     }

@@ -1,8 +1,8 @@
 //! Handles [`PostAlerts`], [`PostKeyedAlert`] and [`ReportLostAlerts`].
 //!
-//! A request with reports runs at least twice. The first run reads the messages that its reports
-//! may be about from the disk, and the second applies the reports. It starts over if this server
-//! has written one of those alerts in between, or first has to catch up.
+//! A request with reports runs several times. It fetches what the other servers have accepted,
+//! reads the messages that its reports may be about from the disk, and then applies the reports. It
+//! starts over if this server has written one of those alerts in between, or first has to catch up.
 
 use std::time::Duration;
 
@@ -62,6 +62,10 @@ impl Delivery<'_> {
             return Ok(());
         }
 
+        // A link that is cut still seems to be up for some seconds.
+        let Some(is_confirmed) = context.check_peers() else { return Ok(()) };
+        let may_be_outdated = !is_confirmed || context.may_be_outdated();
+
         let MessageLookup::Several(lines) = &context.lookup else {
             self.start_lookup(context);
             return Ok(());
@@ -82,7 +86,7 @@ impl Delivery<'_> {
         }
 
         context.require_writable_server()?;
-        self.apply(context, &candidates, stall_began_ms)
+        self.apply(context, &candidates, may_be_outdated, stall_began_ms)
     }
 
     /// How far this server's log must be on disk for a read to have the reported alerts' state.
@@ -140,11 +144,12 @@ impl Delivery<'_> {
         self,
         context: &mut RequestContext<'_>,
         candidates: &[StoredAlert],
+        may_be_outdated: bool,
         stall_began_ms: Option<u64>,
     ) -> Result<(), Refusal> {
         let Self { webhook, group, reports, kind } = self;
         let account = webhook.account;
-        let may_be_outdated = context.may_be_outdated() && !bug!(AlertStateAssumed);
+        let may_be_outdated = may_be_outdated && !bug!(AlertStateAssumed);
 
         let errors: Vec<ReportError> = context.write_alerts(|writer| {
             let template = AlertTemplate::new(writer.chat, writer.now_ms(), webhook, group);

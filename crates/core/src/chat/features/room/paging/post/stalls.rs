@@ -68,6 +68,11 @@ impl Stalls {
         self.old_links.remove(&link);
     }
 
+    /// Whether a stall has ended after this time.
+    pub(crate) fn ended_after(&self, time: Time) -> bool {
+        self.latest.is_some_and(|stall| stall.ended > time)
+    }
+
     /// How long ago the stall began during which a session's requests may have been abandoned.
     /// Returns `None` if the session began well after any stall.
     pub(super) fn age_for_session(&self, now: Time, session_began: Time) -> Option<Duration> {

@@ -107,6 +107,17 @@ impl Setup {
         self.response(&sender)
     }
 
+    /// Sends each request to its server, while the links seem to be up but deliver nothing.
+    fn send_during_unnoticed_cut<F: Feature>(&mut self, requests: [(usize, &F); 2]) {
+        self.cluster.servers.is_partitioned = true;
+        for (server, request) in requests {
+            let sender = self.start(server, request);
+            self.cluster.pass(700);
+            assert_eq!(self.response(&sender), "done");
+        }
+        self.cluster.servers.is_partitioned = false;
+    }
+
     /// The states of the alerts, on which all servers must agree.
     fn states(&mut self) -> Vec<State> {
         self.cluster.pass(3000);
@@ -240,5 +251,22 @@ fn servers_that_report_a_loss_at_once_post_one_alert() {
         setup.start(server, &request);
     }
     setup.cluster.servers.is_partitioned = false;
+    assert_eq!(setup.states(), [Firing]);
+}
+
+#[test]
+fn firing_after_a_resolution_wins_although_the_partition_is_not_noticed_yet() {
+    let mut setup = Setup::new();
+    let fire = setup.alerts(&[firing(1)]);
+    let resolve = setup.alerts(&[resolved(1)]);
+    setup.succeeds(0, &fire);
+    setup.send_during_unnoticed_cut([(0, &resolve), (THIRD, &fire)]);
+    assert_eq!(setup.states(), [Firing]);
+
+    let mut setup = Setup::new();
+    let fire = setup.keyed(firing(1));
+    let resolve = setup.keyed(resolved(1));
+    setup.succeeds(0, &fire);
+    setup.send_during_unnoticed_cut([(THIRD, &resolve), (0, &fire)]);
     assert_eq!(setup.states(), [Firing]);
 }
