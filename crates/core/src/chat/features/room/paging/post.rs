@@ -8,6 +8,7 @@
 //!
 //! - `requests.rs`: the handlers, which read the messages that their reports may be about
 //! - `reports.rs`: deciding what a report does to those messages
+//! - `keyed.rs`: the same for an alert that has only a key
 //! - `ids.rs`: deriving a message's ID from its report
 //! - `stored.rs`: an alert's message, as it was read from the disk
 //! - `template.rs`: whom a new alert pages
@@ -20,6 +21,7 @@
 mod background;
 mod budgets;
 mod ids;
+mod keyed;
 mod losses;
 mod overtaken;
 mod recent_writes;

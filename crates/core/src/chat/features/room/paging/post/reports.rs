@@ -1,20 +1,15 @@
 //! Decides what a report does to the messages of its alert.
 //!
 //! An alert with a start time keeps its message when it is resolved and then fires again with the
-//! same start. A *keyed* alert has no start time. It is one message until it is resolved, and gets
-//! a new one whenever it fires after that.
+//! same start. `keyed.rs` has the rules for alerts without a start time.
 
 use super::budgets::Budget;
 use super::ids::AlertIds;
 use super::stored::StoredAlert;
 use super::template::AlertTemplate;
 use super::writer::{AlertWriter, EditReason};
-use crate::bugs::bug;
 use crate::chat::features::Refusal;
-use crate::types::alert::{AlertContent, PAGES_FOR_MS, Report};
-
-/// A key's resolution that follows another within this time is a retry, or a copy for another server.
-const RESOLUTION_REPEAT_MS: u64 = 60_000;
+use crate::types::alert::{AlertContent, Report};
 
 /// Why a report was not applied.
 pub(super) enum ReportError {
@@ -76,7 +71,11 @@ impl ReportApplier<'_, '_> {
     }
 
     /// Edits an alert's message if the alert was resolved or fires again.
-    fn update(&mut self, report: &Report, stored: &StoredAlert) -> Result<(), ReportError> {
+    pub(super) fn update(
+        &mut self,
+        report: &Report,
+        stored: &StoredAlert,
+    ) -> Result<(), ReportError> {
         // A message without content was deleted by a moderator.
         let Some(old_content) = &stored.content else { return Ok(()) };
         if old_content.report.is_resolved() == report.is_resolved() {
@@ -96,98 +95,9 @@ impl ReportApplier<'_, '_> {
         Ok(self.writer.edit(stored, &content, EditReason::StateChanged)?)
     }
 
-    /// Applies the report of a keyed alert.
-    pub(super) fn apply_keyed(&mut self, report: &Report) -> Result<(), ReportError> {
-        let candidates = self.candidates;
-        let has_key = |stored: &&StoredAlert| {
-            stored.report().is_some_and(|shown| shown.fingerprint == report.fingerprint)
-        };
-        let messages: Vec<_> = candidates.iter().filter(has_key).collect();
-
-        if report.is_resolved() {
-            self.resolve_key(report, &messages)
-        } else {
-            self.fire_key(report, &messages)
-        }
-    }
-
-    /// Posts a new message for a key, unless one of its `messages` is about the same outage.
-    fn fire_key(&mut self, report: &Report, messages: &[&StoredAlert]) -> Result<(), ReportError> {
-        let now_ms = self.writer.now_ms();
-        let resolved_ms = messages.iter().filter_map(|stored| stored.report()?.resolved_ms).max();
-
-        let ongoing = messages.iter().rfind(|stored| is_ongoing(stored, resolved_ms, now_ms));
-        if let Some(stored) = ongoing {
-            return self.repeat(stored);
-        }
-
-        if let (Some(resolved_ms), Some(stall_began_ms)) = (resolved_ms, self.stall_began_ms)
-            && resolved_ms >= stall_began_ms
-        {
-            return Err(ReportError::MaybeAbandoned);
-        }
-        if bug!(RefireKeepsAcknowledgement)
-            && let Some(stored) = messages.last()
-        {
-            return self.update(report, stored);
-        }
-
-        // The start follows every known resolution, even one from a clock that is ahead.
-        let earliest_ms = resolved_ms.map_or(0, |resolved_ms| resolved_ms.saturating_add(1));
-        let started_ms = Some(now_ms.max(earliest_ms));
-        self.post_keyed(Report { started_ms, ..report.clone() })
-    }
-
-    /// Resolves all of a key's `messages`. They keep their texts, because many senders say nothing
-    /// about the problem in a resolution.
-    fn resolve_key(
-        &mut self,
-        report: &Report,
-        messages: &[&StoredAlert],
-    ) -> Result<(), ReportError> {
-        let now_ms = self.writer.now_ms();
-        let mut has_changed = false;
-        for stored in messages {
-            let Some(content) = stored.resolved_at(now_ms) else { continue };
-            self.require_no_stall()?;
-            self.writer.edit(stored, &content, EditReason::StateChanged)?;
-            has_changed = true;
-        }
-        if has_changed {
-            return Ok(());
-        }
-
-        // The key may have fired again at a server that this one can't reach. Only a resolution with
-        // the current time ends that alert after the merge.
-        let resolved =
-            messages.iter().filter_map(|stored| Some((*stored, stored.content.as_ref()?)));
-        if let Some((stored, content)) =
-            resolved.max_by_key(|(_, content)| content.report.resolved_ms)
-        {
-            let resolved_ms = content.report.resolved_ms.unwrap_or(0);
-            if !self.may_be_outdated || now_ms.saturating_sub(resolved_ms) < RESOLUTION_REPEAT_MS {
-                let mut content = content.clone();
-                content.report.resolved_ms = Some(now_ms.max(resolved_ms));
-                return self.repeat_as(stored, &content);
-            }
-        }
-
-        let now_ms = Some(now_ms);
-        self.post_keyed(Report { started_ms: now_ms, resolved_ms: now_ms, ..report.clone() })
-    }
-
-    fn post_keyed(&mut self, report: Report) -> Result<(), ReportError> {
-        self.admit_new_message(&report)?;
-
-        let now_ms = self.writer.now_ms();
-        let mid = self.writer.random_id(now_ms);
-        self.writer.post(&self.template, report, mid)?;
-        Ok(())
-    }
-
     /// Handles a report that agrees with a message. The state is written again only if another
     /// server may have a different one.
-    fn repeat(&mut self, stored: &StoredAlert) -> Result<(), ReportError> {
+    pub(super) fn repeat(&mut self, stored: &StoredAlert) -> Result<(), ReportError> {
         match &stored.content {
             Some(content) => self.repeat_as(stored, content),
             None => Ok(()),
@@ -195,7 +105,7 @@ impl ReportApplier<'_, '_> {
     }
 
     /// Like [`Self::repeat`], with a `content` that has the same state as the stored one.
-    fn repeat_as(
+    pub(super) fn repeat_as(
         &mut self,
         stored: &StoredAlert,
         content: &AlertContent,
@@ -218,7 +128,7 @@ impl ReportApplier<'_, '_> {
     }
 
     /// Checks that a report can get a new message, and charges that to the webhook's budget.
-    fn admit_new_message(&mut self, report: &Report) -> Result<(), ReportError> {
+    pub(super) fn admit_new_message(&mut self, report: &Report) -> Result<(), ReportError> {
         // An unknown alert that fires is accepted even after a stall. Its sender may not retry, and
         // a needless page is better than a missed one.
         if !report.is_resolved() {
@@ -230,7 +140,7 @@ impl ReportApplier<'_, '_> {
         if self.budget().take_unknown_resolution(now) { Ok(()) } else { Err(ReportError::TooFast) }
     }
 
-    fn charge_firing(&mut self) -> Result<(), ReportError> {
+    pub(super) fn charge_firing(&mut self) -> Result<(), ReportError> {
         let now = self.writer.now.time;
         if self.budget().take_firing(now) { Ok(()) } else { Err(ReportError::TooFast) }
     }
@@ -240,7 +150,7 @@ impl ReportApplier<'_, '_> {
         self.writer.chat.alert_posts.budgets.of(now, self.template.webhook.account)
     }
 
-    fn require_no_stall(&self) -> Result<(), ReportError> {
+    pub(super) fn require_no_stall(&self) -> Result<(), ReportError> {
         if self.stall_began_ms.is_some() { Err(ReportError::MaybeAbandoned) } else { Ok(()) }
     }
 }
@@ -262,19 +172,4 @@ fn resolves(report: &Report, shown: &Report) -> bool {
     };
     let has_other_resolution = shown.resolved_ms.is_some_and(|shown_ms| shown_ms != resolved_ms);
     shown.fingerprint == report.fingerprint && started_ms < resolved_ms && !has_other_resolution
-}
-
-/// Whether a keyed alert's message stands for the current outage. `resolved_ms` is the time of the
-/// key's latest resolution.
-fn is_ongoing(stored: &StoredAlert, resolved_ms: Option<u64>, now_ms: u64) -> bool {
-    let Some(content) = &stored.content else { return false };
-
-    // A resolution can be a separate message, if it arrived on the other side of a partition.
-    let started_ms = content.report.started_ms.unwrap_or(0);
-    let is_over = content.report.is_resolved()
-        || resolved_ms.is_some_and(|resolved_ms| resolved_ms >= started_ms);
-
-    // Without an age limit, one lost resolution would hide every later outage.
-    let is_recent = now_ms.saturating_sub(content.fired_ms) < PAGES_FOR_MS;
-    is_recent && !is_over
 }

@@ -1,7 +1,7 @@
 //! An alert's message, as it was read from the disk.
 
 use crate::chat::features::room::webhooks::StoredWebhook;
-use crate::types::alert::{AlertContent, Report};
+use crate::types::alert::{AlertContent, Label, Report, acknowledgers};
 use crate::types::event::Identity;
 use crate::types::id::Mid;
 use crate::wire::session::Line;
@@ -13,22 +13,35 @@ pub(super) struct StoredAlert {
     pub(super) content: Option<AlertContent>,
     /// The ID of the message's latest edit, if it has any.
     pub(super) latest_edit: Option<Mid>,
+    pub(super) is_acknowledged: bool,
 }
 
 impl StoredAlert {
     /// Returns `None` if the timeline entry is not about a message.
     pub(super) fn of(line: &Line) -> Option<Self> {
         let details = line.event.details();
+        let annotations = details.annotations.unwrap_or_default();
+        let is_acknowledged = acknowledgers(&annotations.reactions).next().is_some();
         Some(Self {
             message: line.event.subject()?,
             content: details.extensions.alert(),
-            latest_edit: details.annotations.and_then(|state| Some(state.edit?.mid)),
+            latest_edit: annotations.edit.as_ref().map(|edit| edit.mid),
+            is_acknowledged,
         })
     }
 
     /// The report that the message shows, unless it was deleted.
     pub(super) fn report(&self) -> Option<&Report> {
         self.content.as_ref().map(|content| &content.report)
+    }
+
+    pub(super) fn started_ms(&self) -> Option<u64> {
+        self.report()?.started_ms
+    }
+
+    /// Whether the message is firing, and has these labels.
+    pub(super) fn fires_with(&self, labels: &[Label]) -> bool {
+        self.report().is_some_and(|shown| !shown.is_resolved() && shown.labels == labels)
     }
 
     /// The content that marks the message as resolved, and otherwise leaves it as it is. Returns

@@ -74,7 +74,12 @@ impl<'a> AlertWriter<'a> {
         self.record(webhook.account, &content.report, key);
 
         let message = message_of(webhook, mid);
-        Ok(StoredAlert { message, content: Some(content), latest_edit: None })
+        Ok(StoredAlert {
+            message,
+            content: Some(content),
+            latest_edit: None,
+            is_acknowledged: false,
+        })
     }
 
     /// Writes an edit that gives a message this content.
@@ -116,6 +121,15 @@ impl<'a> AlertWriter<'a> {
         )?;
         self.record(webhook, &content.report, key);
         Ok(())
+    }
+
+    /// Resolves a keyed alert's message because a newer one takes its place.
+    pub(super) fn supersede(&mut self, stored: &StoredAlert) -> Result<(), Refusal> {
+        // A resolution ends the key's messages that started before it. This one must not end the
+        // newer ones, so it is dated at the message's own start.
+        let started_ms = stored.started_ms().unwrap_or(0);
+        let Some(content) = stored.resolved_at(started_ms) else { return Ok(()) };
+        self.edit(stored, &content, EditReason::StateChanged)
     }
 
     fn record(&mut self, webhook: AccountId, report: &Report, key: Key) {

@@ -3,8 +3,8 @@
 use super::{HOUR, Setup, Step, assert_must_retry, content_of, firing, resolved};
 use crate::chat::features::room::paging::PostKeyedAlert;
 use crate::chat::tests::world::Fsync;
-use crate::types::alert::Report;
 use crate::types::alert::State::{Acknowledged, Firing, Resolved};
+use crate::types::alert::{Label, Report};
 
 const KEY: u64 = 7;
 
@@ -16,6 +16,13 @@ impl Setup {
     fn fire(&mut self) {
         let request = self.keyed(firing(KEY));
         assert_eq!(self.send(&request), "done");
+    }
+
+    fn fire_with_label(&mut self, value: usize) {
+        let labels = vec![Label { name: "set".into(), value: value.to_string() }];
+        let request = self.keyed(Report { labels, ..firing(KEY) });
+        assert_eq!(self.send(&request), "done");
+        self.world.pass_ms(100);
     }
 
     fn resolve(&mut self) {
@@ -155,4 +162,37 @@ fn only_a_firing_report_is_accepted_while_the_index_does_not_load() {
     assert_must_retry(&setup.response(resolving));
     assert_eq!(setup.response(firing_other), "done");
     assert_eq!(setup.alerts(), [(Firing, 0); 2]);
+}
+
+#[test]
+fn new_labels_get_a_new_message_and_a_resolution_ends_all() {
+    let mut setup = Setup::new();
+    setup.fire_with_label(1);
+    setup.acknowledge();
+    for value in [2, 1, 2] {
+        setup.fire_with_label(value);
+        assert_eq!(setup.alerts(), [(Acknowledged, 1), (Firing, 0)]);
+    }
+
+    setup.resolve();
+    assert_eq!(setup.alerts(), [(Resolved, 1), (Resolved, 0)]);
+}
+
+#[test]
+fn ever_new_labels_keep_paging_with_a_bounded_number_of_messages() {
+    let mut setup = Setup::new();
+    for value in 0..20 {
+        setup.fire_with_label(value);
+    }
+    assert_eq!(setup.alerts(), [(Firing, 0); 16]);
+    assert_eq!(content_of(&setup.lines()[15]).report.labels[0].value, "19");
+
+    // The end of the oldest message ends no other, so the second report is a repeat.
+    setup.acknowledge();
+    setup.fire_with_label(20);
+    setup.fire_with_label(1);
+    let mut expected = vec![(Resolved, 1)];
+    expected.extend([(Acknowledged, 1); 15]);
+    expected.push((Firing, 0));
+    assert_eq!(setup.alerts(), expected);
 }

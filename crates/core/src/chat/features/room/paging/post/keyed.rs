@@ -1,0 +1,160 @@
+//! Decides what the report of a *keyed* alert does to its messages.
+//!
+//! A keyed alert has no start time. It gets a new message when it fires after a resolution, or with
+//! labels that none of its ongoing messages has, because a key can stand for a group of alerts. A
+//! resolution ends all of its messages.
+
+use super::reports::{ReportApplier, ReportError};
+use super::stored::StoredAlert;
+use super::writer::EditReason;
+use crate::bugs::bug;
+use crate::types::alert::{AlertContent, PAGES_FOR_MS, Report};
+
+/// The most messages of one key that a server leaves unresolved.
+const UNRESOLVED_MAX: usize = 16;
+/// A key's resolution that follows another within this time is a retry, or a copy for another server.
+const RESOLUTION_REPEAT_MS: u64 = 60_000;
+
+impl ReportApplier<'_, '_> {
+    /// Applies the report of a keyed alert.
+    pub(super) fn apply_keyed(&mut self, report: &Report) -> Result<(), ReportError> {
+        let candidates = self.candidates;
+        let has_key = |stored: &&StoredAlert| {
+            stored.report().is_some_and(|shown| shown.fingerprint == report.fingerprint)
+        };
+        let messages: Vec<_> = candidates.iter().filter(has_key).collect();
+
+        if report.is_resolved() {
+            self.resolve_key(report, &messages)
+        } else {
+            self.fire_key(report, &messages)
+        }
+    }
+
+    /// Posts a new message for a key, unless one of its `messages` is about the same outage.
+    fn fire_key(&mut self, report: &Report, messages: &[&StoredAlert]) -> Result<(), ReportError> {
+        let now_ms = self.writer.now_ms();
+        let resolved_ms = messages.iter().filter_map(|stored| stored.report()?.resolved_ms).max();
+
+        let ongoing: Vec<&StoredAlert> = messages
+            .iter()
+            .copied()
+            .filter(|stored| is_ongoing(stored, resolved_ms, now_ms))
+            .collect();
+        if let Some(stored) = ongoing.iter().rfind(|stored| stored.fires_with(&report.labels)) {
+            return self.repeat(stored);
+        }
+
+        if let (Some(resolved_ms), Some(stall_began_ms)) = (resolved_ms, self.stall_began_ms)
+            && resolved_ms >= stall_began_ms
+        {
+            return Err(ReportError::MaybeAbandoned);
+        }
+        if bug!(RefireKeepsAcknowledgement)
+            && let Some(stored) = messages.last()
+        {
+            return self.update(report, stored);
+        }
+
+        let mut unresolved = messages.to_vec();
+        unresolved.retain(|stored| stored.report().is_some_and(|shown| !shown.is_resolved()));
+        unresolved.sort_by_key(|stored| stored.started_ms());
+        let excess = (unresolved.len() + 1).saturating_sub(UNRESOLVED_MAX);
+
+        // Ending the oldest messages again and again would keep the fallback from being paged. So
+        // while the newest one still pages, it shows the report.
+        let newest = ongoing.iter().max_by_key(|stored| stored.started_ms());
+        if excess > 0
+            && let Some(stored) = newest.filter(|stored| !stored.is_acknowledged)
+        {
+            return self.replace_report(report, stored);
+        }
+
+        let started_ms = Some(next_start_ms(messages, now_ms));
+        self.post_keyed(Report { started_ms, ..report.clone() })?;
+        for stored in unresolved.into_iter().take(excess) {
+            self.writer.supersede(stored)?;
+        }
+        Ok(())
+    }
+
+    /// Makes a firing message show another report, without changing when it pages.
+    fn replace_report(&mut self, report: &Report, stored: &StoredAlert) -> Result<(), ReportError> {
+        let Some(old_content) = &stored.content else { return Ok(()) };
+        self.charge_firing()?;
+
+        let report = Report { started_ms: stored.started_ms(), ..report.clone() };
+        let content = AlertContent { report, ..old_content.clone() };
+        Ok(self.writer.edit(stored, &content, EditReason::StateChanged)?)
+    }
+
+    /// Resolves all of a key's `messages`. They keep their texts, because many senders say nothing
+    /// about the problem in a resolution.
+    fn resolve_key(
+        &mut self,
+        report: &Report,
+        messages: &[&StoredAlert],
+    ) -> Result<(), ReportError> {
+        let now_ms = self.writer.now_ms();
+        let mut has_changed = false;
+        for stored in messages {
+            let Some(content) = stored.resolved_at(now_ms) else { continue };
+            self.require_no_stall()?;
+            self.writer.edit(stored, &content, EditReason::StateChanged)?;
+            has_changed = true;
+        }
+        if has_changed {
+            return Ok(());
+        }
+
+        // The key may have fired again at a server that this one can't reach. Only a resolution with
+        // the current time ends that alert after the merge.
+        let resolved =
+            messages.iter().filter_map(|stored| Some((*stored, stored.content.as_ref()?)));
+        if let Some((stored, content)) =
+            resolved.max_by_key(|(_, content)| content.report.resolved_ms)
+        {
+            let resolved_ms = content.report.resolved_ms.unwrap_or(0);
+            if !self.may_be_outdated || now_ms.saturating_sub(resolved_ms) < RESOLUTION_REPEAT_MS {
+                let mut content = content.clone();
+                content.report.resolved_ms = Some(now_ms.max(resolved_ms));
+                return self.repeat_as(stored, &content);
+            }
+        }
+
+        let now_ms = Some(now_ms);
+        self.post_keyed(Report { started_ms: now_ms, resolved_ms: now_ms, ..report.clone() })
+    }
+
+    fn post_keyed(&mut self, report: Report) -> Result<(), ReportError> {
+        self.admit_new_message(&report)?;
+
+        let now_ms = self.writer.now_ms();
+        let mid = self.writer.random_id(now_ms);
+        self.writer.post(&self.template, report, mid)?;
+        Ok(())
+    }
+}
+
+/// The start for a new message of a key. It follows every start and resolution of the key's
+/// `messages`, even one from a clock that is ahead.
+pub(super) fn next_start_ms(messages: &[&StoredAlert], now_ms: u64) -> u64 {
+    let reports = messages.iter().filter_map(|stored| stored.report());
+    let latest_ms = reports.filter_map(|shown| shown.started_ms.max(shown.resolved_ms)).max();
+    latest_ms.map_or(now_ms, |latest_ms| now_ms.max(latest_ms.saturating_add(1)))
+}
+
+/// Whether a keyed alert's message stands for the current outage. `resolved_ms` is the time of the
+/// key's latest resolution.
+fn is_ongoing(stored: &StoredAlert, resolved_ms: Option<u64>, now_ms: u64) -> bool {
+    let Some(content) = &stored.content else { return false };
+
+    // A resolution can be a separate message, if it arrived on the other side of a partition.
+    let started_ms = content.report.started_ms.unwrap_or(0);
+    let is_over = content.report.is_resolved()
+        || resolved_ms.is_some_and(|resolved_ms| resolved_ms >= started_ms);
+
+    // Without an age limit, one lost resolution would hide every later outage.
+    let is_recent = now_ms.saturating_sub(content.fired_ms) < PAGES_FOR_MS;
+    is_recent && !is_over
+}
