@@ -164,6 +164,11 @@ impl OpenAlerts {
         self.index.find(webhook, fingerprint)
     }
 
+    /// Whether a message was resolved when it was last read.
+    pub(crate) fn is_resolved(&self, message: Identity) -> bool {
+        self.index.is_resolved(message)
+    }
+
     /// The webhooks that have had an open alert left out since the last call.
     pub(crate) fn take_overflowed(&mut self) -> Vec<(RoomId, AccountId)> {
         std::mem::take(&mut self.overflowed).into_iter().collect()

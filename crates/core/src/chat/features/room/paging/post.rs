@@ -16,7 +16,8 @@
 //! - `recent_writes.rs`: noticing that a disk read has missed a write
 //! - `budgets.rs`: the rate limits
 //! - `stalls.rs`: noticing that requests may have waited while this server didn't run
-//! - `background.rs`: writing without a request, for `losses.rs` and `overtaken.rs`
+//! - `persisted.rs`: watching what any server has written
+//! - `background.rs`: writing without a request, for `losses.rs`, `overtaken.rs` and `revived.rs`
 
 mod background;
 mod budgets;
@@ -24,9 +25,11 @@ mod ids;
 mod keyed;
 mod losses;
 mod overtaken;
+mod persisted;
 mod recent_writes;
 mod reports;
 mod requests;
+mod revived;
 pub(crate) mod stalls;
 mod stored;
 mod template;
@@ -38,6 +41,7 @@ use budgets::Budgets;
 use losses::Losses;
 use overtaken::OvertakenAlerts;
 use recent_writes::RecentWrites;
+use revived::RevivedAlerts;
 use stalls::Stalls;
 
 /// A server's state for posting alerts.
@@ -48,6 +52,7 @@ pub(crate) struct AlertPosts {
     budgets: Budgets,
     losses: Losses,
     overtaken: OvertakenAlerts,
+    revived: RevivedAlerts,
     background: Background,
 }
 
@@ -60,6 +65,7 @@ impl AlertPosts {
             budgets: Budgets::default(),
             losses: Losses::default(),
             overtaken: OvertakenAlerts::default(),
+            revived: RevivedAlerts::default(),
             background: Background::default(),
         }
     }

@@ -134,6 +134,10 @@ impl Index {
         self.records.contains(message)
     }
 
+    pub(super) fn is_resolved(&self, message: Identity) -> bool {
+        self.records.get(message).is_some_and(Record::is_resolved)
+    }
+
     fn members(&self, group: Group) -> impl Iterator<Item = Identity> {
         let members = self.by_group.range((group, Mid::new(0))..=(group, Mid::new(u128::MAX)));
         members.map(|((group, mid), room)| Identity {

@@ -1,4 +1,4 @@
-//! Runs the writes that no request waits for: those of `losses.rs` and of `overtaken.rs`.
+//! Runs the writes that no request waits for: those of `losses.rs`, `overtaken.rs` and `revived.rs`.
 //!
 //! They are done in batches. Like a request, a batch first reads the messages that it depends on.
 //! Work stays pending until it is done, so a server that can't write now does it later.
@@ -8,6 +8,7 @@ use std::time::Duration;
 use super::AlertPosts;
 use super::losses::Loss;
 use super::overtaken;
+use super::revived::Suspect;
 use super::stored::StoredAlert;
 use super::writer::AlertWriter;
 use crate::chat::Chat;
@@ -24,6 +25,8 @@ use crate::wire::session::ServerState;
 const LOSSES_PER_BATCH: usize = 8;
 /// The most overtaken alerts in one batch.
 const OVERTAKEN_PER_BATCH: usize = 256;
+/// The most revived alerts in one batch. Each looks up all messages of its key.
+const REVIVED_PER_BATCH: usize = 32;
 /// The pause between two batches.
 const BATCH_GAP: Duration = Duration::from_millis(50);
 /// The delay after a batch could not be read or written.
@@ -37,6 +40,7 @@ struct Batch {
     durable_seq: u64,
     losses: Vec<Loss>,
     overtaken: Vec<Identity>,
+    revived: Vec<Suspect>,
 }
 
 /// The progress of the pending work.
@@ -51,7 +55,9 @@ impl AlertPosts {
     /// When [`Chat::start_alert_batch`] next has something to do.
     pub(crate) fn next_deadline(&self) -> Option<Time> {
         let has_work = !self.losses.pending.is_empty() || !self.overtaken.pending.is_empty();
-        (has_work && self.background.reading.is_none()).then_some(self.background.not_before)
+        let not_before = self.background.not_before;
+        let due = if has_work { not_before } else { self.revived.next_deadline()?.max(not_before) };
+        self.background.reading.is_none().then_some(due)
     }
 
     /// Whether this module started the disk read with this token.
@@ -102,16 +108,23 @@ impl Chat {
         let losses: Vec<_> = posts.losses.pending.iter().copied().take(LOSSES_PER_BATCH).collect();
         let overtaken: Vec<_> =
             posts.overtaken.pending.keys().copied().take(OVERTAKEN_PER_BATCH).collect();
+        let revived: Vec<_> = posts.revived.due(now.time).take(REVIVED_PER_BATCH).collect();
 
         let now_ms = node.clock.client_time_ms(now);
         let mut messages = overtaken.clone();
         for loss in &losses {
             messages.extend(loss.candidate_messages(self, now_ms));
         }
+        for suspect in &revived {
+            messages.extend(suspect.candidate_messages(&self.pushes.open_alerts));
+        }
+        messages.sort_unstable();
+        messages.dedup();
 
         let token = self.sessions.read_token();
         let durable_seq = node.broadcast.durable().upto(node.own_log());
-        self.alert_posts.background.reading = Some(Batch { token, durable_seq, losses, overtaken });
+        self.alert_posts.background.reading =
+            Some(Batch { token, durable_seq, losses, overtaken, revived });
         node.emit(Output::Read(token, Query::Lines(messages)));
     }
 
@@ -149,6 +162,9 @@ impl Batch {
         for message in &self.overtaken {
             has_succeeded &=
                 overtaken::resolve(writer, *message, candidates, self.durable_seq).is_ok();
+        }
+        for suspect in &self.revived {
+            has_succeeded &= suspect.replace(writer, candidates, self.durable_seq).is_ok();
         }
         has_succeeded
     }

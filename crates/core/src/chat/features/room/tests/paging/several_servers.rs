@@ -3,7 +3,7 @@
 use super::{alert_lines, assert_must_retry, batches, firing, resolved, secret, states_on};
 use crate::chat::features::members::user_groups::SetUserGroup;
 use crate::chat::features::room::paging::{
-    CreatePagingWebhook, LossCause, PostAlerts, PostKeyedAlert, ReportLostAlerts,
+    AcknowledgeAlerts, CreatePagingWebhook, LossCause, PostAlerts, PostKeyedAlert, ReportLostAlerts,
 };
 use crate::chat::features::room::webhooks::CreateWebhook;
 use crate::chat::features::user_ref::UserRef;
@@ -17,6 +17,7 @@ use crate::types::alert::Report;
 use crate::types::alert::State::{self, Firing, Resolved};
 use crate::types::id::{LinkId, RoomId, ServerName};
 use crate::types::secret::Secret;
+use crate::types::time::Key;
 use crate::wire::session::{Line, Mode, Request};
 
 /// The server that the tests freeze, cut off or kill.
@@ -25,6 +26,7 @@ const THIRD: usize = 2;
 /// Three servers, with a paging webhook.
 struct Setup {
     cluster: Cluster,
+    owner: User,
     secret: Secret,
 }
 
@@ -44,7 +46,12 @@ impl Setup {
         cluster.succeeds(&owner, &CreatePagingWebhook::new(webhook, "crew".into()));
 
         let secret = secret(&cluster.update());
-        Self { cluster, secret }
+        Self { cluster, owner, secret }
+    }
+
+    fn acknowledge(&mut self) {
+        let request = AcknowledgeAlerts::new(RoomId::public("ops"), Key::MAX);
+        self.cluster.succeeds(&self.owner, &request);
     }
 
     fn alerts(&self, reports: &[Report]) -> PostAlerts {
@@ -269,4 +276,19 @@ fn firing_after_a_resolution_wins_although_the_partition_is_not_noticed_yet() {
     setup.succeeds(0, &fire);
     setup.send_during_unnoticed_cut([(THIRD, &resolve), (0, &fire)]);
     assert_eq!(setup.states(), [Firing]);
+}
+
+#[test]
+fn acknowledged_key_that_fires_again_across_a_partition_gets_one_new_message() {
+    let mut setup = Setup::new();
+    let fire = setup.keyed(firing(1));
+    let resolve = setup.keyed(resolved(1));
+    setup.succeeds(0, &fire);
+    setup.acknowledge();
+
+    setup.send_during_unnoticed_cut([(0, &resolve), (THIRD, &fire)]);
+    assert_eq!(setup.states(), [Resolved, Firing]);
+
+    setup.succeeds(1, &fire);
+    assert_eq!(setup.states(), [Resolved, Firing], "the new message is ongoing");
 }
