@@ -298,7 +298,7 @@ impl Chat {
             effect.apply(self, node, now);
         }
 
-        self.alert_posts.on_persisted(&self.pushes.open_alerts, now, batch, committed);
+        self.alert_posts.on_persisted(&self.pushes.open_alerts, node, now, batch, committed);
         self.emails.on_persisted(&self.state, node, now, batch);
         self.scheduler.on_persisted(now.time, committed);
         scheduler::execute::announce_changes(self, node, committed);

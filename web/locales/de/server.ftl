@@ -342,6 +342,7 @@ closed-name-contested = jemand anderes hat während eines Netzwerkausfalls einen
 webhook-no-failover = Jede dieser URLs kann zeitweise ausfallen. Bitte einen Admin um eine Adresse, die immer funktioniert.
 loss-advice-too-large = Prüfe, ob dein Monitoring-System ausgelöste Alarme anzeigt. Lass es weniger Alarme pro Anfrage senden, zum Beispiel mit max_alerts in Alertmanager.
 loss-advice-invalid = Prüfe, ob dein Monitoring-System ausgelöste Alarme anzeigt, und in welchem Format es an diesen Webhook sendet.
+loss-advice-stalled = Ein ausgelöster Alarm hat auf diesen Server gewartet und wurde abgelehnt, weil er veraltet sein könnte. Prüfe, ob dein Monitoring-System ausgelöste Alarme anzeigt.
 loss-advice-timed-out = Prüfe, ob dein Monitoring-System ausgelöste Alarme anzeigt, und prüfe seine Netzwerkverbindung zu diesem Chat.
 loss-advice-too-fast = Einige Alarme wurden abgelehnt und erscheinen hier nur, wenn sie erneut gesendet werden. Prüfe, ob dein Monitoring-System ausgelöste Alarme anzeigt, und lass es weniger senden.
 loss-advice-too-many-open = Alle Alarme stehen in diesem Raum, aber einige alarmieren erst, wenn andere beendet sind. Bestätige oder behebe die offenen Alarme.

@@ -14,6 +14,7 @@ push-alerts = { $count } Alarme sind ausgelöst. Der neueste: { $title }
 push-alerts-hidden = Offene Alarme: { $count }
 push-loss-too-large = Alarme fehlen möglicherweise: Eine Anfrage war zu groß
 push-loss-invalid = Alarme fehlen möglicherweise: Eine Anfrage war unverständlich
+push-loss-stalled = Alarme fehlen möglicherweise: Ein Server war eingefroren
 push-loss-timed-out = Alarme fehlen möglicherweise: Eine Anfrage kam nicht rechtzeitig an
 push-loss-too-fast = Alarme fehlen möglicherweise: Es kamen zu viele auf einmal an
 push-loss-too-many-open = Einige Alarme alarmieren möglicherweise niemanden: Zu viele sind offen

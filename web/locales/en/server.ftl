@@ -382,6 +382,7 @@ closed-name-contested = someone else created a private room with the same name d
 webhook-no-failover = Each of these URLs may be unavailable at times. Ask an administrator for one address that always works.
 loss-advice-too-large = Check your monitoring system for firing alerts. Make it send fewer alerts in one request, for example with max_alerts in Alertmanager.
 loss-advice-invalid = Check your monitoring system for firing alerts, and check the format of what it sends to this webhook.
+loss-advice-stalled = A firing alert waited for that server, and was refused because it may be out of date. Check your monitoring system for firing alerts.
 loss-advice-timed-out = Check your monitoring system for firing alerts, and check its network connection to this chat.
 loss-advice-too-fast = Some alerts were refused, and only appear here if they are sent again. Check your monitoring system for firing alerts, and make it send fewer.
 loss-advice-too-many-open = The alerts are all in this room, but some only page once others have ended. Acknowledge or resolve the open alerts.

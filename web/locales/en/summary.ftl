@@ -16,6 +16,7 @@ push-alerts = { $count } alerts are firing. The newest: { $title }
 push-alerts-hidden = Open alerts: { $count }
 push-loss-too-large = Alerts may be lost: a request was too large
 push-loss-invalid = Alerts may be lost: a request could not be understood
+push-loss-stalled = Alerts may be lost: a server was frozen
 push-loss-timed-out = Alerts may be lost: a request did not arrive in time
 push-loss-too-fast = Alerts may be lost: too many arrived at once
 push-loss-too-many-open = Some alerts may not page: too many are open

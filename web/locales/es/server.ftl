@@ -363,6 +363,7 @@ closed-name-contested = otra persona creó una sala privada con el mismo nombre 
 webhook-no-failover = Cualquiera de estas URL puede dejar de estar disponible a veces. Pide a un administrador una dirección que funcione siempre.
 loss-advice-too-large = Comprueba si hay alertas activas en tu sistema de monitorización. Haz que envíe menos alertas por solicitud, por ejemplo con max_alerts en Alertmanager.
 loss-advice-invalid = Comprueba si hay alertas activas en tu sistema de monitorización y revisa el formato de lo que envía a este webhook.
+loss-advice-stalled = Una alerta activa esperó a ese servidor y se rechazó porque podría estar desactualizada. Comprueba si hay alertas activas en tu sistema de monitorización.
 loss-advice-timed-out = Comprueba si hay alertas activas en tu sistema de monitorización y revisa su conexión de red con este chat.
 loss-advice-too-fast = Se rechazaron algunas alertas, que solo aparecerán aquí si se envían de nuevo. Comprueba si hay alertas activas en tu sistema de monitorización y haz que envíe menos.
 loss-advice-too-many-open = Todas las alertas están en esta sala, pero algunas solo avisarán cuando terminen otras. Confirma o resuelve las alertas abiertas.

@@ -14,6 +14,7 @@ push-alerts = Hay { $count } alertas activas. La última: { $title }
 push-alerts-hidden = Alertas abiertas: { $count }
 push-loss-too-large = Puede que se hayan perdido alertas: una solicitud era demasiado grande
 push-loss-invalid = Puede que se hayan perdido alertas: no se pudo entender una solicitud
+push-loss-stalled = Puede que se hayan perdido alertas: un servidor se quedó congelado
 push-loss-timed-out = Puede que se hayan perdido alertas: una solicitud no llegó a tiempo
 push-loss-too-fast = Puede que se hayan perdido alertas: llegaron demasiadas a la vez
 push-loss-too-many-open = Puede que algunas alertas no avisen a nadie: hay demasiadas abiertas

@@ -346,6 +346,7 @@ closed-name-contested = quelqu’un d’autre a créé un salon privé du même 
 webhook-no-failover = Chacune de ces URL peut être indisponible par moments. Demandez à un administrateur une adresse qui fonctionne toujours.
 loss-advice-too-large = Vérifiez si des alertes sont en cours dans votre système de supervision. Faites-lui envoyer moins d’alertes par requête, par exemple avec max_alerts dans Alertmanager.
 loss-advice-invalid = Vérifiez si des alertes sont en cours dans votre système de supervision, ainsi que le format de ce qu’il envoie à ce webhook.
+loss-advice-stalled = Une alerte en cours a attendu ce serveur et a été refusée, car elle pouvait être obsolète. Vérifiez si des alertes sont en cours dans votre système de supervision.
 loss-advice-timed-out = Vérifiez si des alertes sont en cours dans votre système de supervision, ainsi que sa connexion réseau à ce chat.
 loss-advice-too-fast = Certaines alertes ont été refusées et n’apparaîtront ici que si elles sont renvoyées. Vérifiez si des alertes sont en cours dans votre système de supervision, et faites-lui en envoyer moins.
 loss-advice-too-many-open = Toutes les alertes sont dans ce salon, mais certaines ne préviendront que lorsque d’autres seront terminées. Prenez en compte ou résolvez les alertes ouvertes.

@@ -14,6 +14,7 @@ push-alerts = { $count } alertes sont en cours. La dernière : { $title }
 push-alerts-hidden = Alertes ouvertes : { $count }
 push-loss-too-large = Des alertes ont pu être perdues : une requête était trop volumineuse
 push-loss-invalid = Des alertes ont pu être perdues : une requête était incompréhensible
+push-loss-stalled = Des alertes ont pu être perdues : un serveur était figé
 push-loss-timed-out = Des alertes ont pu être perdues : une requête n’est pas arrivée à temps
 push-loss-too-fast = Des alertes ont pu être perdues : il en est arrivé trop à la fois
 push-loss-too-many-open = Certaines alertes risquent de ne prévenir personne : trop sont ouvertes

@@ -14,6 +14,7 @@ push-alerts = { $count } 件のアラートが発生中です。最新: { $title
 push-alerts-hidden = 未対応のアラート: { $count }
 push-loss-too-large = アラートが失われた可能性があります: リクエストが大きすぎました
 push-loss-invalid = アラートが失われた可能性があります: リクエストを解釈できませんでした
+push-loss-stalled = アラートが失われた可能性があります: サーバーが一時停止していました
 push-loss-timed-out = アラートが失われた可能性があります: リクエストが時間内に届きませんでした
 push-loss-too-fast = アラートが失われた可能性があります: 一度に届いた数が多すぎました
 push-loss-too-many-open = 一部のアラートが通知されない可能性があります: 未対応のアラートが多すぎます

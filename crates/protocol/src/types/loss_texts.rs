@@ -65,9 +65,19 @@ pub(crate) fn too_many_open() -> LossTexts {
     LossTexts { title, advice }
 }
 
+pub(crate) fn stalled() -> LossTexts {
+    let title = text!("push-loss-stalled", "Alerts may be lost: a server was frozen");
+    let advice = text!(
+        "loss-advice-stalled",
+        "A firing alert waited for that server, and was refused because it may be out of date. \
+         Check your monitoring system for firing alerts."
+    );
+    LossTexts { title, advice }
+}
+
 /// The translatable form of the title or advice with this English, or `None` for any other text.
 pub fn find(english: &str) -> Option<Text> {
-    let all = [too_large(), invalid(), timed_out(), too_fast(), too_many_open()];
+    let all = [too_large(), invalid(), timed_out(), too_fast(), too_many_open(), stalled()];
     all.into_iter().flat_map(|texts| [texts.title, texts.advice]).find(|text| *text == english)
 }
 

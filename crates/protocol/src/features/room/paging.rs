@@ -116,11 +116,19 @@ pub enum LossCause {
     TooFast,
     /// The webhook has more open alerts than a server holds in memory.
     TooManyOpen,
+    /// A firing alert was refused, because it had waited while the server was not running.
+    Stalled,
 }
 
 impl LossCause {
-    const ALL: [Self; 5] =
-        [Self::TooLarge, Self::Invalid, Self::TimedOut, Self::TooFast, Self::TooManyOpen];
+    const ALL: [Self; 6] = [
+        Self::TooLarge,
+        Self::Invalid,
+        Self::TimedOut,
+        Self::TooFast,
+        Self::TooManyOpen,
+        Self::Stalled,
+    ];
 
     /// The fingerprint of the alerts that report this cause.
     pub const fn fingerprint(self) -> u64 {
@@ -131,6 +139,7 @@ impl LossCause {
             Self::TimedOut => *b"loss:lag",
             Self::TooFast => *b"loss:rps",
             Self::TooManyOpen => *b"loss:mem",
+            Self::Stalled => *b"loss:old",
         })
     }
 
@@ -158,6 +167,7 @@ impl LossCause {
             Self::TimedOut => loss_texts::timed_out(),
             Self::TooFast => loss_texts::too_fast(),
             Self::TooManyOpen => loss_texts::too_many_open(),
+            Self::Stalled => loss_texts::stalled(),
         }
     }
 }

@@ -29,7 +29,7 @@ impl RequestContext<'_> {
         session.map_or(Duration::ZERO, |session| self.now.time.since(session.requests.last))
     }
 
-    /// Whether this server is still waiting for what it has missed while it didn't run.
+    /// Whether this server is still waiting for what it has missed during a long stall.
     pub(crate) fn is_catching_up_after_stall(&self) -> bool {
         self.chat.alert_posts.stalls.is_catching_up(self.node, self.now.time)
     }
@@ -53,6 +53,13 @@ impl RequestContext<'_> {
         session.causal.settling = Some(check.event);
         self.rerun_when_durable();
         None
+    }
+
+    /// Makes the next [`Self::check_peers`] ask again.
+    pub(crate) fn forget_peer_check(&mut self) {
+        if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
+            session.requests.peer_check = None;
+        }
     }
 
     /// Whether the index of alerts is complete. After a start, it first has to be filled from the

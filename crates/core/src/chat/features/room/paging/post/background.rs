@@ -1,4 +1,4 @@
-//! Runs the writes that no request waits for: those of `losses.rs`, `overtaken.rs` and `revived.rs`.
+//! Runs the writes that no request waits for, from `losses.rs`, `overtaken.rs` and `revived.rs`.
 //!
 //! They are done in batches. Like a request, a batch first reads the messages that it depends on.
 //! Work stays pending until it is done, so a server that can't write now does it later.

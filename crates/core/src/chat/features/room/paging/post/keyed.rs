@@ -5,6 +5,7 @@
 //! resolution ends all of its messages.
 
 use super::reports::{ReportApplier, ReportError};
+use super::stalls::News;
 use super::stored::StoredAlert;
 use super::writer::EditReason;
 use crate::bugs::bug;
@@ -24,10 +25,32 @@ impl ReportApplier<'_, '_> {
         };
         let messages: Vec<_> = candidates.iter().filter(has_key).collect();
 
+        self.record_news(report);
+        self.revive_if_unordered(report, &messages);
+
         if report.is_resolved() {
             self.resolve_key(report, &messages)
         } else {
             self.fire_key(report, &messages)
+        }
+    }
+
+    /// If a resolution and a firing report have both waited during a stall, the second may be about
+    /// a new outage, which an acknowledgement from before the stall must not hide.
+    fn revive_if_unordered(&mut self, report: &Report, messages: &[&StoredAlert]) {
+        let Some(wait) = self.wait else { return };
+        if !self.has_news(report, News::FiringWaited)
+            || !self.has_news(report, News::ResolutionWaited)
+        {
+            return;
+        }
+
+        let age_ms = u64::try_from(wait.age.as_millis()).unwrap_or(u64::MAX);
+        let began_ms = self.writer.now_ms().saturating_sub(age_ms);
+        let earlier = messages.iter().filter(|stored| stored.started_ms() <= Some(began_ms));
+        if let Some(stored) = earlier.max_by_key(|stored| stored.started_ms()) {
+            let now = self.writer.now.time;
+            self.writer.chat.alert_posts.revived.add(now, stored.message, report.fingerprint);
         }
     }
 
@@ -45,9 +68,7 @@ impl ReportApplier<'_, '_> {
             return self.repeat(stored);
         }
 
-        if let (Some(resolved_ms), Some(stall_began_ms)) = (resolved_ms, self.stall_began_ms)
-            && resolved_ms >= stall_began_ms
-        {
+        if self.has_waited_long() && self.has_news(report, News::Resolved) {
             return Err(ReportError::MaybeAbandoned);
         }
         if bug!(RefireKeepsAcknowledgement)
@@ -99,7 +120,7 @@ impl ReportApplier<'_, '_> {
         let mut has_changed = false;
         for stored in messages {
             let Some(content) = stored.resolved_at(now_ms) else { continue };
-            self.require_no_stall()?;
+            self.require_current(report)?;
             self.writer.edit(stored, &content, EditReason::StateChanged)?;
             has_changed = true;
         }

@@ -1,17 +1,23 @@
 //! Watches the states of alerts that any server has written, as they reach this server's disk.
 
+use std::time::Duration;
+
 use super::AlertPosts;
 use super::ids::AlertIds;
+use super::stalls::News;
 use crate::chat::notifications::push::open_alerts::OpenAlerts;
+use crate::node::Node;
 use crate::store::{Batch, Committed};
 use crate::types::alert::Report;
 use crate::types::event::{Event, Identity};
+use crate::types::id::EventId;
 use crate::types::time::Now;
 
 impl AlertPosts {
     pub(crate) fn on_persisted(
         &mut self,
         open_alerts: &OpenAlerts,
+        node: &Node,
         now: Now,
         batch: &Batch,
         committed: &Committed,
@@ -19,6 +25,13 @@ impl AlertPosts {
         for entry in batch.entries.iter().filter(|entry| entry.event.actor.is_webhook()) {
             let event = &entry.event;
             let Some((message, report)) = written_report(event) else { continue };
+
+            let id = EventId { log: entry.log, seq: event.seq };
+            let age_ms = node.clock.client_time_ms(now).saturating_sub(event.hlc.ms());
+            if self.stalls.is_news(now.time, id, Duration::from_millis(age_ms)) {
+                let news = if report.is_resolved() { News::Resolved } else { News::Fired };
+                self.stalls.record(now.time, (message.account, report.fingerprint), news);
+            }
 
             // Each side of a merge sees a revival differently: a resolution that loses to another
             // edit, or a firing edit of a resolved message.

@@ -5,6 +5,7 @@
 
 use super::budgets::Budget;
 use super::ids::AlertIds;
+use super::stalls::{News, Wait};
 use super::stored::StoredAlert;
 use super::template::AlertTemplate;
 use super::writer::{AlertWriter, EditReason};
@@ -35,13 +36,15 @@ pub(super) struct ReportApplier<'a, 'b> {
     pub(super) candidates: &'a [StoredAlert],
     /// Whether another server may have received a state of an alert that this one doesn't know of.
     pub(super) may_be_outdated: bool,
-    /// If the request may have waited during a stall: when that began, in Unix milliseconds.
-    pub(super) stall_began_ms: Option<u64>,
+    /// The stall during which the request may have waited.
+    pub(super) wait: Option<Wait>,
 }
 
 impl ReportApplier<'_, '_> {
     /// Updates the messages that a report is about, or posts a new one if there are none.
     pub(super) fn apply(&mut self, report: &Report) -> Result<(), ReportError> {
+        self.record_news(report);
+
         let now_ms = self.writer.now_ms();
         let ids = AlertIds::of(report, now_ms);
 
@@ -59,10 +62,10 @@ impl ReportApplier<'_, '_> {
 
         // Another server may have posted the same ID with a different state, and then the earlier
         // copy counts. An edit applies to either copy, so the state is repeated in one. After a
-        // stall, the other server's state is more likely to be the newer one.
+        // long stall, the other server's state is more likely to be the newer one.
         let overrides = report.is_resolved() || self.may_be_outdated;
         if overrides
-            && self.stall_began_ms.is_none()
+            && !self.has_waited_long()
             && let Some(content) = &posted.content
         {
             self.writer.edit(&posted, content, EditReason::StateRepeated)?;
@@ -81,7 +84,7 @@ impl ReportApplier<'_, '_> {
         if old_content.report.is_resolved() == report.is_resolved() {
             return self.repeat(stored);
         }
-        self.require_no_stall()?;
+        self.require_current(report)?;
 
         // A resolved alert keeps its record of when it fired and whom it paged. An alert that fires
         // again pages afresh. Both keep their original start.
@@ -115,7 +118,7 @@ impl ReportApplier<'_, '_> {
         }
 
         // For all that this server knows, the report changes the alert.
-        self.require_no_stall()?;
+        self.require_current(&content.report)?;
 
         // Beyond the budget, the repeat is skipped instead of refusing the request.
         let now = self.writer.now.time;
@@ -134,7 +137,7 @@ impl ReportApplier<'_, '_> {
         if !report.is_resolved() {
             return self.charge_firing();
         }
-        self.require_no_stall()?;
+        self.require_current(report)?;
 
         let now = self.writer.now.time;
         if self.budget().take_unknown_resolution(now) { Ok(()) } else { Err(ReportError::TooFast) }
@@ -150,8 +153,41 @@ impl ReportApplier<'_, '_> {
         self.writer.chat.alert_posts.budgets.of(now, self.template.webhook.account)
     }
 
-    pub(super) fn require_no_stall(&self) -> Result<(), ReportError> {
-        if self.stall_began_ms.is_some() { Err(ReportError::MaybeAbandoned) } else { Ok(()) }
+    /// Refuses to change an alert if the report may be obsolete. After a short stall, that is only
+    /// so for the resolution of an alert that has fired since: in doubt, firing wins.
+    pub(super) fn require_current(&self, report: &Report) -> Result<(), ReportError> {
+        let may_end_newer_outage =
+            self.wait.is_some() && report.is_resolved() && self.has_news(report, News::Fired);
+        if self.has_waited_long() || may_end_newer_outage {
+            return Err(ReportError::MaybeAbandoned);
+        }
+        Ok(())
+    }
+
+    pub(super) fn has_waited_long(&self) -> bool {
+        self.wait.is_some_and(|wait| wait.is_long)
+    }
+
+    pub(super) fn has_news(&self, report: &Report, news: News) -> bool {
+        let alert = (self.template.webhook.account, report.fingerprint);
+        self.writer.chat.alert_posts.stalls.has(alert, news)
+    }
+
+    /// Remembers a report for the requests that have waited during a stall, because it may leave no
+    /// trace on the disk.
+    pub(super) fn record_news(&mut self, report: &Report) {
+        let now = self.writer.now.time;
+        let alert = (self.template.webhook.account, report.fingerprint);
+        let stalls = &mut self.writer.chat.alert_posts.stalls;
+
+        if !report.is_resolved() {
+            stalls.record(now, alert, News::Fired);
+        }
+        if self.wait.is_some() {
+            let news =
+                if report.is_resolved() { News::ResolutionWaited } else { News::FiringWaited };
+            stalls.record(now, alert, news);
+        }
     }
 }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use super::ids::AlertIds;
 use super::reports::{ReportApplier, ReportError};
+use super::stalls::Wait;
 use super::stored::{StoredAlert, message_of};
 use super::template::AlertTemplate;
 use crate::bugs::bug;
@@ -56,8 +57,8 @@ impl Delivery<'_> {
             return Err((ErrorReason::Invalid, "too many alerts, or one is too long".into()));
         }
 
-        let stall_began_ms = stall_began_ms(context);
-        if stall_began_ms.is_some() && context.is_catching_up_after_stall() {
+        let wait = wait_during_stall(context);
+        if wait.is_some() && context.is_catching_up_after_stall() {
             context.rerun_after(RECHECK_DELAY);
             return Ok(());
         }
@@ -65,6 +66,15 @@ impl Delivery<'_> {
         // A link that is cut still seems to be up for some seconds.
         let Some(is_confirmed) = context.check_peers() else { return Ok(()) };
         let may_be_outdated = !is_confirmed || context.may_be_outdated();
+
+        // Even after a short stall, a resolution waits to learn whether its alert has fired again.
+        let has_resolution = self.reports.iter().any(Report::is_resolved);
+        let may_wait = wait.is_some() && context.alert_posts().stalls.is_recent(context.now.time);
+        if has_resolution && may_be_outdated && may_wait {
+            context.forget_peer_check();
+            context.rerun_after(RECHECK_DELAY);
+            return Ok(());
+        }
 
         let MessageLookup::Several(lines) = &context.lookup else {
             self.start_lookup(context);
@@ -80,13 +90,12 @@ impl Delivery<'_> {
         }
 
         // The message that the resolution should end may be among those that the index lacked.
-        let has_resolution = self.reports.iter().any(Report::is_resolved);
         if self.kind == AlertKind::Keyed && has_resolution && !lookup.had_whole_index {
             return Err(try_again("this server is still loading its alerts"));
         }
 
         context.require_writable_server()?;
-        self.apply(context, &candidates, may_be_outdated, stall_began_ms)
+        self.apply(context, &candidates, may_be_outdated, wait)
     }
 
     /// How far this server's log must be on disk for a read to have the reported alerts' state.
@@ -145,7 +154,7 @@ impl Delivery<'_> {
         context: &mut RequestContext<'_>,
         candidates: &[StoredAlert],
         may_be_outdated: bool,
-        stall_began_ms: Option<u64>,
+        wait: Option<Wait>,
     ) -> Result<(), Refusal> {
         let Self { webhook, group, reports, kind } = self;
         let account = webhook.account;
@@ -153,8 +162,7 @@ impl Delivery<'_> {
 
         let errors: Vec<ReportError> = context.write_alerts(|writer| {
             let template = AlertTemplate::new(writer.chat, writer.now_ms(), webhook, group);
-            let mut applier =
-                ReportApplier { writer, template, candidates, may_be_outdated, stall_began_ms };
+            let mut applier = ReportApplier { writer, template, candidates, may_be_outdated, wait };
             let results = reports.iter().map(|report| match kind {
                 AlertKind::Derived => applier.apply(report),
                 AlertKind::Keyed => applier.apply_keyed(report),
@@ -168,6 +176,15 @@ impl Delivery<'_> {
         if errors.iter().any(|error| matches!(error, ReportError::TooFast)) {
             context.report_lost_alerts(account, LossCause::TooFast);
         }
+
+        // Many senders of keyed alerts never retry.
+        let is_keyed_firing = kind == AlertKind::Keyed && !reports.iter().any(Report::is_resolved);
+        if is_keyed_firing
+            && errors.iter().any(|error| matches!(error, ReportError::MaybeAbandoned))
+        {
+            context.report_lost_alerts(account, LossCause::Stalled);
+        }
+
         match errors.into_iter().next() {
             None => {
                 context.done();
@@ -182,17 +199,12 @@ impl Delivery<'_> {
     }
 }
 
-/// If the request may have waited during a stall of this server: the earliest time that another
-/// server's clock can have shown when the stall began, in Unix milliseconds.
-fn stall_began_ms(context: &RequestContext<'_>) -> Option<u64> {
+/// The stall of this server during which the request may have waited.
+fn wait_during_stall(context: &RequestContext<'_>) -> Option<Wait> {
     if bug!(StaleReportApplied) {
         return None;
     }
-
-    let stalls = &context.alert_posts().stalls;
-    let age = stalls.age_for_session(context.now.time, context.session_began())?;
-    let age_ms = u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
-    Some(context.clock_ms().saturating_sub(age_ms).saturating_sub(context.max_skew_ms()))
+    context.alert_posts().stalls.wait_of_session(context.now.time, context.session_began())
 }
 
 /// A refusal after which senders retry, because it becomes HTTP 503.

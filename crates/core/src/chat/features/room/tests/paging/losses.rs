@@ -30,6 +30,7 @@ fn each_cause_gets_one_open_alert_that_can_be_translated() {
         LossCause::TimedOut,
         LossCause::TooFast,
         LossCause::TooManyOpen,
+        LossCause::Stalled,
     ];
     let mut setup = Setup::new();
     for cause in causes.into_iter().chain(causes) {
@@ -37,7 +38,7 @@ fn each_cause_gets_one_open_alert_that_can_be_translated() {
     }
 
     assert_eq!(setup.losses(), causes);
-    assert_eq!(setup.alerts(), [(State::Firing, 0); 5]);
+    assert_eq!(setup.alerts(), [(State::Firing, 0); 6]);
     for line in setup.lines() {
         let report = content_of(&line).report;
         assert!(report.is_valid());

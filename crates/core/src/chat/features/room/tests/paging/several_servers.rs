@@ -1,6 +1,8 @@
 //! Reports to a cluster in which a server is down, cut off or frozen.
 
-use super::{alert_lines, assert_must_retry, batches, firing, resolved, secret, states_on};
+use super::{
+    alert_lines, assert_must_retry, batches, content_of, firing, resolved, secret, states_on,
+};
 use crate::chat::features::members::user_groups::SetUserGroup;
 use crate::chat::features::room::paging::{
     AcknowledgeAlerts, CreatePagingWebhook, LossCause, PostAlerts, PostKeyedAlert, ReportLostAlerts,
@@ -85,9 +87,13 @@ impl Setup {
 
     /// Stops the third server for so long that the others close their links to it.
     fn freeze(&mut self) -> Option<Replica> {
+        self.freeze_for(12_000)
+    }
+
+    fn freeze_for(&mut self, ms: u64) -> Option<Replica> {
         let frozen = self.cluster.servers.replicas[THIRD].take();
         self.cluster.servers.unlink(THIRD);
-        self.cluster.pass(12_000);
+        self.cluster.pass(ms);
         frozen
     }
 
@@ -213,14 +219,15 @@ fn keyed_alert_fires_after_a_stall_unless_it_was_resolved_during_it() {
     setup.succeeds(0, &fire);
     setup.succeeds(0, &resolve);
     assert_must_retry(&setup.thaw_with(frozen, &fire, true));
-    assert_eq!(setup.states(), [Resolved]);
+    assert_eq!(setup.states(), [Resolved, Firing]);
+    let lines = alert_lines(&setup.cluster.servers.disks[0]);
+    assert_eq!(content_of(&lines[1]).report.fingerprint, LossCause::Stalled.fingerprint());
 
     let mut setup = Setup::new();
     let fire = setup.keyed(firing(1));
     let resolve = setup.keyed(resolved(1));
     setup.succeeds(0, &fire);
     setup.succeeds(0, &resolve);
-    setup.cluster.pass(10_000);
     let frozen = setup.freeze();
     assert_eq!(setup.thaw_with(frozen, &fire, true), "done");
     assert_eq!(setup.states(), [Resolved, Firing]);
@@ -291,4 +298,51 @@ fn acknowledged_key_that_fires_again_across_a_partition_gets_one_new_message() {
 
     setup.succeeds(1, &fire);
     assert_eq!(setup.states(), [Resolved, Firing], "the new message is ongoing");
+}
+
+#[test]
+fn resolution_is_refused_after_a_short_stall_only_if_its_alert_has_fired_since() {
+    for fires_again in [false, true] {
+        let mut setup = Setup::new();
+        let fire = setup.keyed(firing(1));
+        let resolve = setup.keyed(resolved(1));
+        setup.succeeds(0, &fire);
+
+        let frozen = setup.freeze_for(4000);
+        if fires_again {
+            setup.succeeds(0, &resolve);
+            setup.succeeds(0, &fire);
+        }
+        let response = setup.thaw_with(frozen, &resolve, true);
+
+        if fires_again {
+            assert_must_retry(&response);
+            assert_eq!(setup.states(), [Resolved, Firing]);
+        } else {
+            assert_eq!(response, "done");
+            assert_eq!(setup.states(), [Resolved]);
+        }
+    }
+}
+
+#[test]
+fn firing_wins_over_a_resolution_that_waited_in_the_same_stall() {
+    for is_acknowledged in [false, true] {
+        let mut setup = Setup::new();
+        let fire = setup.keyed(firing(1));
+        let resolve = setup.keyed(resolved(1));
+        setup.succeeds(0, &fire);
+        if is_acknowledged {
+            setup.acknowledge();
+        }
+
+        setup.cluster.servers.replicas[THIRD] = setup.freeze_for(4000);
+        let firing_sender = setup.start(THIRD, &fire);
+        let thawed = setup.cluster.servers.replicas[THIRD].take();
+        assert_must_retry(&setup.thaw_with(thawed, &resolve, true));
+        assert_eq!(setup.response(&firing_sender), "done");
+
+        let expected: &[State] = if is_acknowledged { &[Resolved, Firing] } else { &[Firing] };
+        assert_eq!(setup.states(), expected);
+    }
 }
