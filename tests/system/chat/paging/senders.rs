@@ -254,3 +254,30 @@ fn bodies_of_tiny_objects_stay_within_the_budget_while_another_webhook_pages() {
     let peak_kib: u64 = peak.trim().trim_end_matches(" kB").parse().unwrap();
     assert!(peak_kib <= MEMORY_KIB_MAX, "the server has used {peak_kib} KiB");
 }
+
+#[test]
+fn alert_that_joins_an_acknowledged_pagerduty_group_pages() {
+    let team = Team::new(1);
+    let sender = pagerduty();
+    let trigger = |hosts: &[&str], percent: u8| {
+        let alerts: Vec<_> = hosts
+            .iter()
+            .map(|host| format!("Labels:\n - host = {host}\nAnnotations:\n - used = {percent}\n"))
+            .collect();
+        let mut event: Value = serde_json::from_str(&sender.firing).unwrap();
+        event["payload"]["custom_details"] =
+            json!({ "num_firing": hosts.len().to_string(), "firing": alerts.concat() });
+        sender.send(&team, 0, &event.to_string());
+    };
+
+    trigger(&["db1"], 91);
+    team.bob.ok(&["paging", "acknowledge", "alerts"]);
+    trigger(&["db1"], 97);
+    team.wait_for_states(&["acknowledged"]);
+
+    trigger(&["db1", "db2"], 97);
+    team.wait_for_states(&["acknowledged", "firing"]);
+
+    sender.send(&team, 0, &sender.resolved);
+    team.wait_for_states(&["resolved"; 2]);
+}

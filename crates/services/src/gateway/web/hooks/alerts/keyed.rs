@@ -8,7 +8,7 @@ use super::{credentials, generic, key_fingerprint, labels, text};
 
 /// The statuses that resolve an alert, in any case. Every other status fires it.
 const RESOLVED: [&str; 2] = ["resolved", "up"];
-/// The statuses that say no more than that an alert fires. Any other is shown as a label.
+/// The statuses that say no more than that an alert fires. Any other is shown.
 const FIRING: [&str; 3] = ["firing", "down", "triggered"];
 
 /// Whether a payload is in this format. Objects of other programs often have one of the two fields.
@@ -22,14 +22,22 @@ pub(super) fn report(payload: &Value) -> Report {
     let status = text::raw(&payload["status"]).trim().to_ascii_lowercase();
     let is_resolved = RESOLVED.contains(&status.as_str());
     let is_known = is_resolved || FIRING.contains(&status.as_str());
-    let labels =
-        if is_known { Vec::new() } else { labels::of(&json!({ "status": payload["status"] })) };
+
+    // Other labels make another message. That suits a word such as "critical", but not a status with
+    // a measurement in it.
+    let is_word = !status.is_empty() && status.chars().all(char::is_alphabetic);
+    let label = (is_word && !is_known).then_some(&status);
+    let labels = labels::of(&json!({ "status": label }));
 
     // The text is not Slack's markup, because a template can't escape what it inserts.
     let main_text = payload.get("text").map_or_else(|| generic::slack_text(payload), text::of);
-    let (title, description) =
-        text::title_and_description(&generic::join_texts(payload, main_text))
-            .unwrap_or_else(|| (key_as_title(&payload["key"]), other_fields(payload)));
+    let message = generic::join_texts(payload, main_text);
+    let (title, mut description) = text::title_and_description(&message)
+        .unwrap_or_else(|| (key_as_title(&payload["key"]), other_fields(payload)));
+    if !is_word && !status.is_empty() {
+        let shown_status = text::of(&payload["status"]);
+        description = text::description(&format!("status: {shown_status}\n{description}"));
+    }
 
     Report {
         fingerprint: key_fingerprint("chatty keyed alert", &text::raw(&payload["key"])),
@@ -99,5 +107,12 @@ mod tests {
         assert_eq!(firing.source, "https://db.test/7");
         assert_eq!(firing.fingerprint, resolved.fingerprint);
         assert_ne!(firing.fingerprint, other.fingerprint);
+    }
+
+    #[test]
+    fn a_status_with_a_measurement_is_no_label() {
+        let report = report_in(r#"{"key":"db1","status":"Slow, 930 ms","text":"Shop\nsince 3"}"#);
+        assert!(report.labels.is_empty());
+        assert_eq!(report.description, "status: Slow, 930 ms\nsince 3");
     }
 }

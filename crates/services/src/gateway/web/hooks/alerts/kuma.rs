@@ -34,6 +34,7 @@ pub(super) fn report(payload: &Value) -> Option<Report> {
     let name = text::title([&monitor["name"], &monitor["id"]]);
 
     // A monitor also has its passwords and its request's headers, so only known fields are shown.
+    // Other labels make another message, so nothing from the heartbeat is among them.
     let shown =
         json!({ "type": monitor["type"], "host": monitor["hostname"], "port": monitor["port"] });
 
@@ -106,5 +107,13 @@ mod tests {
             assert!(matches!(read(body.as_bytes(), b""), Ok(Alerts::Group(_))));
             assert_eq!(report_in(body).title, title);
         }
+    }
+
+    #[test]
+    fn another_result_has_the_same_labels() {
+        let first = notification(0, 4, "Shop");
+        let second = report_in(first.replace("timeout", "status 503"));
+        assert_eq!(second.description, "status 503");
+        assert_eq!(second.labels, report_in(first).labels);
     }
 }

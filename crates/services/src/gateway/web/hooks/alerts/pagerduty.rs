@@ -2,6 +2,8 @@
 //! applies to the alert with its `dedup_key`. Only a trigger needs a `payload` that describes the
 //! alert.
 
+mod firing;
+
 use chatty_core::types::alert::Report;
 use serde_json::{Value, json};
 
@@ -41,9 +43,13 @@ fn report(event: &Value, dedup_key: &str, is_resolved: bool) -> Report {
     let key = json!([text::raw(&event["routing_key"]), dedup_key]).to_string();
 
     let details = &event["payload"];
+    let firing_alerts = firing::identity(&details["custom_details"], &key);
+
+    // Other labels make another message, so a value that changes with each repeat must not be one.
     let shown = json!({
         "severity": details["severity"], "source": details["source"], "class": details["class"],
         "component": details["component"], "group": details["group"],
+        "firing_alerts": firing_alerts,
     });
     let mut report = Report {
         fingerprint: key_fingerprint("chatty PagerDuty event", &key),
