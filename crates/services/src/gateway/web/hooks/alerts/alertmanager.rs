@@ -7,6 +7,7 @@ use chatty_core::chat::features::room::paging::LossCause;
 use chatty_core::types::alert::Report;
 use serde_json::{Map, Value};
 
+use super::credentials::KnownCredentials;
 use super::generic::TEXT_KEYS;
 use super::{Group, hash, labels, text};
 use crate::gateway::web::budget::{self, Split};
@@ -131,13 +132,12 @@ fn reduce(object: &str, levels: usize) -> Value {
 
 /// The report for one of a payload's alerts, which had `unread_labels` more labels than it has now.
 fn report(alert: &Value, payload: &Value, unread_labels: usize) -> Report {
+    let known = KnownCredentials::in_json(alert);
     let annotations = &alert["annotations"];
-    let title = text::title([
-        &annotations["summary"],
-        &annotations["title"],
-        &alert["labels"]["alertname"],
-    ]);
+    let titles = [&annotations["summary"], &annotations["title"], &alert["labels"]["alertname"]];
+    let title = text::title(titles, &known);
     let description = annotations.get("description").unwrap_or(&annotations["message"]);
+    let runbook = annotations.get("runbook_url").unwrap_or(&annotations["runbook"]);
 
     let started_ms = time_ms(&alert["startsAt"]);
     let status = alert.get("status").unwrap_or(&payload["status"]);
@@ -148,11 +148,11 @@ fn report(alert: &Value, payload: &Value, unread_labels: usize) -> Report {
         fingerprint: fingerprint(alert),
         started_ms,
         resolved_ms: (*status == "resolved").then_some(ended_ms),
-        description: text::description(&text::of(description)),
-        labels: labels::of_alert(&alert["labels"], &title, unread_labels),
+        description: text::description(&text::of(description), &known),
+        labels: labels::of_alert(&alert["labels"], &title, unread_labels, &known),
         title,
-        source: text::link(&alert["generatorURL"]),
-        runbook: text::link(annotations.get("runbook_url").unwrap_or(&annotations["runbook"])),
+        source: text::link(&alert["generatorURL"], &known),
+        runbook: text::link(runbook, &known),
     }
 }
 
@@ -181,12 +181,13 @@ fn fingerprint(alert: &Value) -> u64 {
 /// setting, if it has left out any.
 fn add_truncation_report(group: &mut Group, payload: &Value) {
     let Some(count @ 1..) = payload["truncatedAlerts"].as_u64() else { return };
+    let known = KnownCredentials::in_json(&payload["groupLabels"]);
     group.add(&Report {
         fingerprint: hash(format!("truncated {}", payload["groupKey"]).as_bytes()),
         title: format!("The sender has left out {count} of its alerts"),
         description: "Look at them there, and set max_alerts to 0.".into(),
-        labels: labels::of(&payload["groupLabels"]),
-        source: text::link(&payload["externalURL"]),
+        labels: labels::of(&payload["groupLabels"], &known),
+        source: text::link(&payload["externalURL"], &known),
         ..Report::default()
     });
 }

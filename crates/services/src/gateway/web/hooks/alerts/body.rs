@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use encoding_rs::{UTF_16BE, UTF_16LE};
 use serde_json::Value;
 
-use super::credentials;
+use super::credentials::{self, KnownCredentials};
 
 /// The form fields that can hold JSON: Slack's and Uptime Kuma's.
 const JSON_FIELDS: [&str; 2] = ["payload", "data"];
@@ -79,12 +79,16 @@ fn form_content(mut fields: Vec<Field<'_>>) -> Content<'_> {
     }
 
     let mut text = String::new();
+    let mut known = KnownCredentials::default();
     for (name, value) in &fields {
-        let is_credential = credentials::is_in_field(name, &Value::from(&**value));
+        let field = Value::from(&**value);
+        known.search_field(name, &field);
+
+        let is_credential = credentials::is_in_field(name, &field);
         let shown: &str = if is_credential { credentials::HIDDEN } else { value };
         text.extend([&**name, "=", shown, " "]);
     }
-    Content::Text(text.into())
+    Content::Text(known.hide(&text).into())
 }
 
 /// The fields of a `multipart/form-data` body (RFC 7578), whose first line is its delimiter.

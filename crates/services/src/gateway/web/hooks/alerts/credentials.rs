@@ -2,13 +2,16 @@
 //!
 //! A credential is recognized by the name of its field, or by its place in a URL. Some names are
 //! also used for harmless things, and then the value decides. This file has those rules, and applies
-//! them to parsed JSON. `scan` applies them to any text.
+//! them to parsed JSON. `scan` applies them to any text. `known` hides what was recognized in one
+//! part of an alert in all its other parts.
 
+mod known;
 mod scan;
 
 use serde_json::{Map, Value};
 
-pub(super) use scan::hide_in_text;
+pub(super) use known::KnownCredentials;
+use scan::hide_in_text;
 
 /// What is shown in place of a credential.
 pub(super) const HIDDEN: &str = "[hidden]";
@@ -49,6 +52,25 @@ const CREDENTIAL_ENDINGS: [&str; 27] = [
 ];
 /// Ordinary words that have one of those endings.
 const HARMLESS_ENDINGS: [&str; 2] = ["bypass", "compass"];
+/// Words that follow the name of a credential in an error message.
+const PROSE_WORDS: [&str; 16] = [
+    "argument",
+    "denied",
+    "expired",
+    "failed",
+    "flag",
+    "incorrect",
+    "invalid",
+    "is",
+    "missing",
+    "option",
+    "refused",
+    "rejected",
+    "required",
+    "revoked",
+    "unknown",
+    "was",
+];
 
 /// What a field's name says about its value.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -97,6 +119,19 @@ pub(super) fn is_in_label(name: &str, value: &Value) -> bool {
         return false;
     }
     Sensitivity::of(name) != Sensitivity::Secret || !value.as_str().is_some_and(is_resource_name)
+}
+
+/// The name that says what an object's member holds. Headers and environment variables often come
+/// as `{"name":"…","value":"…"}`.
+fn field_name<'a>(members: &'a Map<String, Value>, name: &'a str) -> &'a str {
+    if name != "value" {
+        return name;
+    }
+    members.get("name").or_else(|| members.get("key")).and_then(Value::as_str).unwrap_or(name)
+}
+
+fn is_prose_word(value: &str) -> bool {
+    PROSE_WORDS.iter().any(|word| value.eq_ignore_ascii_case(word))
 }
 
 /// Whether a value has a long run in which letters and digits are mixed.
@@ -156,9 +191,6 @@ fn write_array(json: &mut String, items: &[Value]) {
 }
 
 fn write_object(json: &mut String, members: &Map<String, Value>) {
-    // Headers and environment variables often come as `{"name":"…","value":"…"}`.
-    let pair_name = members.get("name").or_else(|| members.get("key")).and_then(Value::as_str);
-
     json.push('{');
     for (position, (name, value)) in members.iter().enumerate() {
         if json.len() > TEXT_BYTES_MAX {
@@ -170,8 +202,7 @@ fn write_object(json: &mut String, members: &Map<String, Value>) {
         write_string(json, name);
         json.push(':');
 
-        let field = pair_name.filter(|_| name == "value").unwrap_or(name.as_str());
-        if is_in_field(field, value) {
+        if is_in_field(field_name(members, name), value) {
             write_string(json, HIDDEN);
         } else {
             write_value(json, value);

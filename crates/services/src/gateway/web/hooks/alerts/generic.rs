@@ -5,6 +5,7 @@ use chatty_core::types::alert::Report;
 use chatty_core::types::summary;
 use serde_json::{Map, Value};
 
+use super::credentials::KnownCredentials;
 use super::{hash, text};
 use crate::gateway::web::hooks::{HookError, payload};
 
@@ -17,19 +18,26 @@ pub(super) fn text_report(body: &str, request_key: &[u8]) -> Result<Report, Hook
     if text::is_blank(body) {
         return Err(nothing_to_show());
     }
-    Ok(report(body, "", request_key))
+
+    let mut known = KnownCredentials::default();
+    known.search_text(body);
+    Ok(report(body, "", request_key, &known))
 }
 
 pub(super) fn object_report(payload: &Value, request_key: &[u8]) -> Result<Report, HookError> {
     if payload.as_object().is_some_and(Map::is_empty) {
         return Err(nothing_to_show());
     }
-    Ok(report(&object_text(payload), &text::of(payload), request_key))
+
+    let known = KnownCredentials::in_json(payload);
+    Ok(report(&object_text(payload), &text::of(payload), request_key, &known))
 }
 
 /// The report for malformed `json`, of which `salvaged` could be read.
 pub(super) fn malformed_report(salvaged: &Value, json: &str, request_key: &[u8]) -> Report {
-    report(&object_text(salvaged), json, request_key)
+    let mut known = KnownCredentials::in_json(salvaged);
+    known.search_text(json);
+    report(&object_text(salvaged), json, request_key, &known)
 }
 
 /// Joins an object's texts. `main_text` comes after "title", and before the other keys.
@@ -49,9 +57,9 @@ fn object_text(payload: &Value) -> String {
 }
 
 /// The report for a message. If that is blank, the `json` that it came from is shown instead.
-fn report(message: &str, json: &str, request_key: &[u8]) -> Report {
-    let (title, description) = text::title_and_description(message)
-        .unwrap_or_else(|| (text::UNTITLED.into(), text::description(json)));
+fn report(message: &str, json: &str, request_key: &[u8], known: &KnownCredentials) -> Report {
+    let (title, description) = text::title_and_description(message, known)
+        .unwrap_or_else(|| (text::UNTITLED.into(), text::description(json, known)));
     Report { fingerprint: hash(request_key), title, description, ..Report::default() }
 }
 

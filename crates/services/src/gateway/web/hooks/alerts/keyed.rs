@@ -4,7 +4,8 @@
 use chatty_core::types::alert::Report;
 use serde_json::{Value, json};
 
-use super::{credentials, generic, key_fingerprint, labels, text};
+use super::credentials::{self, KnownCredentials};
+use super::{generic, key_fingerprint, labels, text};
 
 /// The statuses that resolve an alert, in any case. Every other status fires it.
 const RESOLVED: [&str; 2] = ["resolved", "up"];
@@ -19,24 +20,28 @@ pub(super) fn is_alert(payload: &Value) -> bool {
 }
 
 pub(super) fn report(payload: &Value) -> Report {
+    // The text is not Slack's markup, because a template can't escape what it inserts.
+    let main_text = payload.get("text").map_or_else(|| generic::slack_text(payload), text::of);
+    let message = generic::join_texts(payload, main_text);
+
+    // The key is shown only in place of a message.
+    let identifiers: &[&str] = if text::is_blank(&message) { &[] } else { &["key"] };
+    let known = KnownCredentials::in_json_except(payload, identifiers);
+    let (title, mut description) = text::title_and_description(&message, &known)
+        .unwrap_or_else(|| (key_as_title(&payload["key"], &known), other_fields(payload, &known)));
+
     let status = text::raw(&payload["status"]).trim().to_ascii_lowercase();
     let is_resolved = RESOLVED.contains(&status.as_str());
-    let is_known = is_resolved || FIRING.contains(&status.as_str());
+    let is_standard = is_resolved || FIRING.contains(&status.as_str());
 
     // Other labels make another message. That suits a word such as "critical", but not a status with
     // a measurement in it.
     let is_word = !status.is_empty() && status.chars().all(char::is_alphabetic);
-    let label = (is_word && !is_known).then_some(&status);
-    let labels = labels::of(&json!({ "status": label }));
-
-    // The text is not Slack's markup, because a template can't escape what it inserts.
-    let main_text = payload.get("text").map_or_else(|| generic::slack_text(payload), text::of);
-    let message = generic::join_texts(payload, main_text);
-    let (title, mut description) = text::title_and_description(&message)
-        .unwrap_or_else(|| (key_as_title(&payload["key"]), other_fields(payload)));
+    let label = (is_word && !is_standard).then_some(&payload["status"]);
+    let labels = labels::of(&json!({ "status": label }), &known);
     if !is_word && !status.is_empty() {
         let shown_status = text::of(&payload["status"]);
-        description = text::description(&format!("status: {shown_status}\n{description}"));
+        description = text::description(&format!("status: {shown_status}\n{description}"), &known);
     }
 
     Report {
@@ -45,22 +50,26 @@ pub(super) fn report(payload: &Value) -> Report {
         title,
         description,
         labels,
-        source: text::link(&payload["url"]),
+        source: text::link(&payload["url"], &known),
         ..Report::default()
     }
 }
 
-fn key_as_title(key: &Value) -> String {
-    if credentials::is_in_field("key", key) { text::UNTITLED.into() } else { text::title([key]) }
+fn key_as_title(key: &Value, known: &KnownCredentials) -> String {
+    if credentials::is_in_field("key", key) {
+        text::UNTITLED.into()
+    } else {
+        text::title([key], known)
+    }
 }
 
 /// Describes an alert without a text by its JSON, if that has more than this format's fields.
-fn other_fields(payload: &Value) -> String {
+fn other_fields(payload: &Value, known: &KnownCredentials) -> String {
     let mut names = payload.as_object().into_iter().flatten().map(|(name, _)| name.as_str());
     if names.all(|name| matches!(name, "key" | "status" | "title" | "text" | "url")) {
         return String::new();
     }
-    text::description(&text::of(payload))
+    text::description(&text::of(payload), known)
 }
 
 #[cfg(test)]

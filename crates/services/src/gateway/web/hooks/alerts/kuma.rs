@@ -7,6 +7,7 @@
 use chatty_core::types::alert::Report;
 use serde_json::{Value, json};
 
+use super::credentials::KnownCredentials;
 use super::{key_fingerprint, labels, text};
 
 // The statuses of a heartbeat. "Down" is 0.
@@ -31,7 +32,8 @@ pub(super) fn report(payload: &Value) -> Option<Report> {
     // Every installation counts its monitors from 1. Without the name, two that share a webhook
     // would resolve each other's alerts.
     let key = format!("{} {}", monitor["id"], monitor["name"]);
-    let name = text::title([&monitor["name"], &monitor["id"]]);
+    let known = KnownCredentials::in_json(payload);
+    let name = text::title([&monitor["name"], &monitor["id"]], &known);
 
     // A monitor also has its passwords and its request's headers, so only known fields are shown.
     // Other labels make another message, so nothing from the heartbeat is among them.
@@ -41,10 +43,10 @@ pub(super) fn report(payload: &Value) -> Option<Report> {
     Some(Report {
         fingerprint: key_fingerprint("chatty Uptime Kuma monitor", &key),
         resolved_ms: (status == Some(UP)).then_some(0),
-        title: text::title([&Value::from(format!("{name} is down"))]),
-        description: text::description(&text::of(&heartbeat["msg"])),
-        labels: labels::of(&shown),
-        source: text::link(&monitor["url"]),
+        title: text::title([&Value::from(format!("{name} is down"))], &known),
+        description: text::description(&text::of(&heartbeat["msg"]), &known),
+        labels: labels::of(&shown, &known),
+        source: text::link(&monitor["url"], &known),
         ..Report::default()
     })
 }

@@ -3,7 +3,8 @@
 use chatty_core::types::alert::{LABELS_BYTES_MAX, Label};
 use serde_json::Value;
 
-use super::{credentials, text};
+use super::credentials::{self, KnownCredentials};
+use super::text;
 
 /// The maximum length of a label's name, and of its value. [`LABELS_BYTES_MAX`] limits the total.
 const LABEL_TEXT_BYTES_MAX: usize = 200;
@@ -11,22 +12,27 @@ const LABEL_TEXT_BYTES_MAX: usize = 200;
 const LEFT_OUT: &str = "labels_left_out";
 
 /// Converts an object's members, except for those that are null.
-pub(super) fn of(object: &Value) -> Vec<Label> {
+pub(super) fn of(object: &Value, known: &KnownCredentials) -> Vec<Label> {
     let members = object.as_object().into_iter().flatten();
-    fit(members.filter(|(_, value)| !value.is_null()).collect(), 0)
+    fit(members.filter(|(_, value)| !value.is_null()).collect(), 0, known)
 }
 
 /// Converts the labels of an Alertmanager alert, which had `unread` more of them. `alertname` is
 /// left out if it only repeats the title.
-pub(super) fn of_alert(object: &Value, title: &str, unread: usize) -> Vec<Label> {
+pub(super) fn of_alert(
+    object: &Value,
+    title: &str,
+    unread: usize,
+    known: &KnownCredentials,
+) -> Vec<Label> {
     let members = object.as_object().into_iter().flatten();
     let shown =
         members.filter(|(name, value)| *name != "alertname" || value.as_str() != Some(title));
-    fit(shown.collect(), unread)
+    fit(shown.collect(), unread, known)
 }
 
 /// Keeps as many labels as fit, with `severity` first and the rest by name.
-fn fit(mut members: Vec<(&String, &Value)>, unread: usize) -> Vec<Label> {
+fn fit(mut members: Vec<(&String, &Value)>, unread: usize, known: &KnownCredentials) -> Vec<Label> {
     // `false` sorts before `true`.
     members.sort_by_key(|&(name, _)| (name != "severity", name));
     let count = members.len() + unread;
@@ -34,7 +40,7 @@ fn fit(mut members: Vec<(&String, &Value)>, unread: usize) -> Vec<Label> {
     let mut labels = Vec::new();
     let mut total_bytes = 0;
     for (name, value) in members {
-        let label = label(name, value);
+        let label = label(name, value, known);
         if total_bytes + label.bytes() > LABELS_BYTES_MAX {
             break;
         }
@@ -54,13 +60,13 @@ fn fit(mut members: Vec<(&String, &Value)>, unread: usize) -> Vec<Label> {
     labels
 }
 
-fn label(name: &str, value: &Value) -> Label {
+fn label(name: &str, value: &Value, known: &KnownCredentials) -> Label {
     let value = if credentials::is_in_label(name, value) {
         credentials::HIDDEN.into()
     } else {
-        text::one_line(&text::of(value), LABEL_TEXT_BYTES_MAX)
+        text::one_line(&text::of(value), LABEL_TEXT_BYTES_MAX, known)
     };
-    Label { name: text::one_line(name, LABEL_TEXT_BYTES_MAX), value }
+    Label { name: text::one_line(name, LABEL_TEXT_BYTES_MAX, known), value }
 }
 
 #[cfg(test)]
@@ -75,10 +81,11 @@ mod tests {
         let object = |count: usize| -> Value {
             (0..count).map(|number| (format!("label{number:03}"), "123456789")).collect()
         };
-        assert_eq!(of(&object(60))[59].name, "label059");
+        let known = KnownCredentials::default();
+        assert_eq!(of(&object(60), &known)[59].name, "label059");
 
         for count in [61, 70, 900] {
-            let labels = of(&object(count));
+            let labels = of(&object(count), &known);
             assert!(labels.iter().map(Label::bytes).sum::<usize>() <= LABELS_BYTES_MAX);
 
             let (mark, shown) = labels.split_last().unwrap();
@@ -89,7 +96,9 @@ mod tests {
 
     #[test]
     fn only_credentials_are_hidden() {
-        let value_of = |name: &str, value: &str| of(&json!({ name: value })).remove(0).value;
+        let known = KnownCredentials::default();
+        let value_of =
+            |name: &str, value: &str| of(&json!({ name: value }), &known).remove(0).value;
         for (name, value) in [
             ("secret", "tls-cert"),
             ("secret", "grafana"),

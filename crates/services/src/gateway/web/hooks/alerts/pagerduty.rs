@@ -7,7 +7,8 @@ mod firing;
 use chatty_core::types::alert::Report;
 use serde_json::{Value, json};
 
-use super::{Alerts, credentials, hash, key_fingerprint, labels, text};
+use super::credentials::{self, KnownCredentials};
+use super::{Alerts, hash, key_fingerprint, labels, text};
 use crate::gateway::web::hooks::{HookError, payload};
 
 /// The most links, and the most custom details, that are read. A description can't show more.
@@ -42,6 +43,7 @@ fn report(event: &Value, dedup_key: &str, is_resolved: bool) -> Report {
     // A key is unique only within the service that the routing key stands for.
     let key = json!([text::raw(&event["routing_key"]), dedup_key]).to_string();
 
+    let known = KnownCredentials::in_json_except(event, &["dedup_key", "routing_key"]);
     let details = &event["payload"];
     let firing_alerts = firing::identity(&details["custom_details"], &key);
 
@@ -54,16 +56,16 @@ fn report(event: &Value, dedup_key: &str, is_resolved: bool) -> Report {
     let mut report = Report {
         fingerprint: key_fingerprint("chatty PagerDuty event", &key),
         resolved_ms: is_resolved.then_some(0),
-        title: text::title([&details["summary"], &event["dedup_key"]]),
-        labels: labels::of(&shown),
-        source: text::link(&event["client_url"]),
+        title: text::title([&details["summary"], &event["dedup_key"]], &known),
+        labels: labels::of(&shown, &known),
+        source: text::link(&event["client_url"], &known),
         ..Report::default()
     };
 
     // A report has two links. The others go before the details, which may be cut off.
     let mut lines = Vec::new();
     for link in text::items(&event["links"]).iter().take(LINES_MAX) {
-        let url = text::link(&link["href"]);
+        let url = text::link(&link["href"], &known);
         let label = text::of(&link["text"]);
         if report.runbook.is_empty() && label.to_ascii_lowercase().contains("runbook") {
             report.runbook = url;
@@ -74,7 +76,7 @@ fn report(event: &Value, dedup_key: &str, is_resolved: bool) -> Report {
         }
     }
     lines.extend(detail_lines(&details["custom_details"]));
-    report.description = text::description(&lines.join("\n"));
+    report.description = text::description(&lines.join("\n"), &known);
     report
 }
 

@@ -4,7 +4,7 @@
 use chatty_core::types::alert::{DESCRIPTION_BYTES_MAX, TITLE_BYTES_MAX, is_link};
 use serde_json::Value;
 
-use super::credentials;
+use super::credentials::{self, KnownCredentials};
 
 /// The title of an alert whose sender gave it none.
 pub(super) const UNTITLED: &str = "Alert";
@@ -42,41 +42,47 @@ pub(super) fn is_blank(text: &str) -> bool {
 }
 
 /// Replaces each run of whitespace and control characters with a space, and limits the length.
-pub(super) fn one_line(text: &str, bytes_max: usize) -> String {
-    let shown = credentials::hide_in_text(text.trim_matches(is_space));
+pub(super) fn one_line(text: &str, bytes_max: usize, known: &KnownCredentials) -> String {
+    let shown = known.hide(text.trim_matches(is_space));
     shorten(collapse_spaces(&shown), bytes_max)
 }
 
 /// The first of these values that has something to show, as a title.
-pub(super) fn title<'a>(candidates: impl IntoIterator<Item = &'a Value>) -> String {
+pub(super) fn title<'a>(
+    candidates: impl IntoIterator<Item = &'a Value>,
+    known: &KnownCredentials,
+) -> String {
     let text = candidates.into_iter().map(of).find(|text| !is_blank(text));
-    one_line(text.as_deref().unwrap_or(UNTITLED), TITLE_BYTES_MAX)
+    one_line(text.as_deref().unwrap_or(UNTITLED), TITLE_BYTES_MAX, known)
 }
 
 /// Cleans up each line of a description, and limits its total length.
-pub(super) fn description(text: &str) -> String {
-    let shown = credentials::hide_in_text(text.trim_matches(is_space));
+pub(super) fn description(text: &str, known: &KnownCredentials) -> String {
+    let shown = known.hide(text.trim_matches(is_space));
     let lines: Vec<_> = shown.lines().map(collapse_spaces).collect();
     shorten(lines.join("\n"), DESCRIPTION_BYTES_MAX)
 }
 
 /// Divides a text into a title, which is its first line, and a description. Returns `None` if the
 /// text is blank.
-pub(super) fn title_and_description(text: &str) -> Option<(String, String)> {
+pub(super) fn title_and_description(
+    text: &str,
+    known: &KnownCredentials,
+) -> Option<(String, String)> {
     // A credential can span lines, so it is hidden before they are separated.
-    let shown = credentials::hide_in_text(text.trim_matches(is_space));
+    let shown = known.hide(text.trim_matches(is_space));
     let lines: Vec<_> = shown.lines().filter(|line| !is_blank(line)).collect();
     let (first, others) = lines.split_first()?;
 
     // A first line that is too long for a title is kept whole in the description.
     let described = if first.len() > TITLE_BYTES_MAX { &lines[..] } else { others };
-    Some((one_line(first, TITLE_BYTES_MAX), description(&described.join("\n"))))
+    Some((one_line(first, TITLE_BYTES_MAX, known), description(&described.join("\n"), known)))
 }
 
 /// Reads a web address, and percent-encodes the characters that could end a link in a text. The
 /// result is empty if the value is not a web address.
-pub(super) fn link(value: &Value) -> String {
-    let shown = credentials::hide_in_text(value.as_str().unwrap_or_default().trim());
+pub(super) fn link(value: &Value, known: &KnownCredentials) -> String {
+    let shown = known.hide(value.as_str().unwrap_or_default().trim());
     // A browser would take the mark for a user's name, and try to log in with it.
     let shown = shown.replace(&format!("://{}@", credentials::HIDDEN), "://");
 

@@ -1,6 +1,8 @@
 //! Finds the credentials in a text, which may be prose, a URL, a form, or malformed JSON. The time
 //! that this takes is proportional to the text's length.
 
+mod logins;
+
 use std::ops::Range;
 
 use super::{HIDDEN, Sensitivity, TEXT_BYTES_MAX, looks_generated};
@@ -12,10 +14,32 @@ const SCHEMES: [&str; 3] = ["basic", "bearer", "token"];
 /// The longest value that is taken for the next word of a sentence.
 const WORD_BYTES_MAX: usize = 12;
 
+/// Finds one kind of credential. The positions are in order, and don't overlap.
+type Finder = fn(&str) -> Vec<Range<usize>>;
+
+/// Each of these searches what the ones before it have left.
+const FINDERS: [Finder; 2] = [logins::in_urls, in_fields];
+
 /// Returns the start of a text, with its credentials hidden. Doing that again changes nothing.
-pub(in crate::gateway::web::hooks::alerts) fn hide_in_text(text: &str) -> String {
+pub(super) fn hide_in_text(text: &str) -> String {
+    hide_and_report(text, |_| {})
+}
+
+/// Like [`hide_in_text`], and calls `on_found` with each credential.
+pub(super) fn hide_and_report(text: &str, mut on_found: impl FnMut(&str)) -> String {
     let start = start_of(text);
-    let mut shown = hide_fields(&hide_logins(start));
+    let mut shown = start.to_owned();
+    for find in FINDERS {
+        let searched = std::mem::take(&mut shown);
+        let mut copied = 0;
+        for credential in find(&searched) {
+            shown.extend([&searched[copied..credential.start], HIDDEN]);
+            copied = credential.end;
+            on_found(&searched[credential]);
+        }
+        shown.push_str(&searched[copied..]);
+    }
+
     if start.len() < text.len() {
         shown.push('…');
     }
@@ -34,47 +58,19 @@ fn start_of(text: &str) -> &str {
     }
 }
 
-/// Hides the `user:password` in each URL.
-fn hide_logins(text: &str) -> String {
-    let mut pieces = text.split("://");
-    let mut shown = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        shown.push_str("://");
-        match login_length(piece) {
-            Some(length) => shown.extend([HIDDEN, &piece[length..]]),
-            None => shown.push_str(piece),
-        }
-    }
-    shown
-}
-
-/// The length of the login at the start of what follows a URL's scheme, if there is one.
-fn login_length(after_scheme: &str) -> Option<usize> {
-    let url = after_scheme.split(ends_word).next()?;
-    let authority = url.split(['/', '?', '#']).next()?;
-    if let Some(length) = authority.rfind('@') {
-        return Some(length);
-    }
-
-    // A password with an unencoded slash leaves something that is no port after the colon.
-    let (_, port) = authority.rsplit_once(':')?;
-    let is_host = authority.starts_with('[') || port.parse::<u16>().is_ok();
-    if is_host { None } else { url.rfind('@') }
-}
-
-/// Hides the values of fields such as `token=…`, `Password: …` and `"secret":"…"`.
-fn hide_fields(text: &str) -> String {
-    let mut shown = String::new();
-    let mut copied = 0;
+/// Finds the values of fields such as `token=…`, `Password: …` and `"secret":"…"`.
+fn in_fields(text: &str) -> Vec<Range<usize>> {
+    let mut credentials = Vec::new();
+    let mut searched = 0;
     for (separator, _) in text.match_indices([':', '=']) {
-        if separator >= copied
+        if separator >= searched
             && let Some(credential) = credential_after(text, separator)
         {
-            shown.extend([&text[copied..credential.start], HIDDEN]);
-            copied = credential.end;
+            searched = credential.end;
+            credentials.push(credential);
         }
     }
-    shown + &text[copied..]
+    credentials
 }
 
 /// What comes before a `:` or `=`.
@@ -189,9 +185,8 @@ fn bracketed_value(text: &str) -> &str {
 /// The unquoted value at the start of a text, including a scheme such as `Bearer`.
 fn bare_value(text: &str) -> &str {
     let first = first_word(text);
-    let is_scheme = SCHEMES.iter().any(|scheme| first.eq_ignore_ascii_case(scheme));
     match text[first.len()..].strip_prefix(' ') {
-        Some(rest) if is_scheme => &text[..first.len() + 1 + first_word(rest).len()],
+        Some(rest) if is_scheme(first) => &text[..first.len() + 1 + first_word(rest).len()],
         _ => first,
     }
 }
@@ -206,6 +201,10 @@ fn first_word(text: &str) -> &str {
     };
     let end = text.char_indices().find(is_end).map_or(text.len(), |(offset, _)| offset);
     text[..end].trim_end_matches([',', ';', '.', '}', ')', '\\'])
+}
+
+pub(super) fn is_scheme(word: &str) -> bool {
+    SCHEMES.iter().any(|scheme| word.eq_ignore_ascii_case(scheme))
 }
 
 fn is_word(value: &str) -> bool {
