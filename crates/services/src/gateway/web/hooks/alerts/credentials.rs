@@ -93,7 +93,7 @@ impl Sensitivity {
             Self::Credential
         } else if name.ends_with("secret") {
             Self::Secret
-        } else if ends_with_any(&["key", "auth", "signature"]) {
+        } else if ends_with_any(&["key", "auth", "sig", "signature"]) {
             Self::Key
         } else {
             Self::Harmless

@@ -1,16 +1,18 @@
 //! Finds the credentials in a text, which may be prose, a URL, a form, or malformed JSON. The time
 //! that this takes is proportional to the text's length.
 
+mod elements;
 mod logins;
+mod options;
 
 use std::ops::Range;
 
-use super::{HIDDEN, Sensitivity, TEXT_BYTES_MAX, looks_generated};
+use super::{HIDDEN, Sensitivity, TEXT_BYTES_MAX, is_prose_word, looks_generated};
 
 /// What can surround a value. The first is the quote of JSON that is itself in a JSON string.
 const QUOTES: [&str; 3] = ["\\\"", "\"", "'"];
 /// The words that come before the credential in an `Authorization` header.
-const SCHEMES: [&str; 3] = ["basic", "bearer", "token"];
+const SCHEMES: [&str; 7] = ["apikey", "basic", "bearer", "negotiate", "ntlm", "oauth", "token"];
 /// The longest value that is taken for the next word of a sentence.
 const WORD_BYTES_MAX: usize = 12;
 
@@ -18,7 +20,8 @@ const WORD_BYTES_MAX: usize = 12;
 type Finder = fn(&str) -> Vec<Range<usize>>;
 
 /// Each of these searches what the ones before it have left.
-const FINDERS: [Finder; 2] = [logins::in_urls, in_fields];
+const FINDERS: [Finder; 5] =
+    [logins::in_urls, logins::in_data_sources, elements::find, options::find, in_fields];
 
 /// Returns the start of a text, with its credentials hidden. Doing that again changes nothing.
 pub(super) fn hide_in_text(text: &str) -> String {
@@ -64,7 +67,7 @@ fn in_fields(text: &str) -> Vec<Range<usize>> {
     let mut searched = 0;
     for (separator, _) in text.match_indices([':', '=']) {
         if separator >= searched
-            && let Some(credential) = credential_after(text, separator)
+            && let Some(credential) = credential_after(text, searched, separator)
         {
             searched = credential.end;
             credentials.push(credential);
@@ -79,11 +82,15 @@ struct Name<'a> {
     words: &'a str,
     is_quoted: bool,
     starts_line: bool,
+    /// The character before the last word.
+    preceded_by: Option<char>,
 }
 
 impl<'a> Name<'a> {
-    fn at_end_of(text: &'a str) -> Self {
-        let text = text.trim_end_matches([' ', '\t']);
+    /// Reads the name at the end of a part of a text.
+    fn at_end_of(whole: &'a str, part: Range<usize>) -> Self {
+        let starts_text = part.start == 0;
+        let text = whole[part].trim_end_matches([' ', '\t']);
         let unquoted = text.trim_end_matches(['"', '\'', '\\']);
         let before_word = unquoted.trim_end_matches(is_name_character);
         let before_words = before_word
@@ -94,8 +101,31 @@ impl<'a> Name<'a> {
         Self {
             words: &unquoted[before_words.len()..],
             is_quoted: unquoted.len() < text.len(),
-            starts_line: before_indent.is_empty() || before_indent.ends_with('\n'),
+            starts_line: (starts_text && before_indent.is_empty()) || before_indent.ends_with('\n'),
+            preceded_by: before_word.chars().next_back(),
         }
+    }
+
+    fn sensitivity(&self) -> Sensitivity {
+        // In a URL's query, `auth` and `sig` are credentials whatever their values look like.
+        let is_parameter = matches!(self.preceded_by, Some('?' | '&' | ';'));
+        match Sensitivity::of(self.words) {
+            Sensitivity::Key if is_parameter && !self.allows_any_value() => Sensitivity::Credential,
+            other => other,
+        }
+    }
+
+    /// Whether a value that follows this name, a colon and a space is the next word of a sentence.
+    fn is_followed_by_prose(&self, value: &str, after_value: &str) -> bool {
+        // Go's errors quote a URL, as in `Post "https://example.org/token": timeout`.
+        if self.is_quoted {
+            return is_word(value) && matches!(self.preceded_by, Some('/' | '='));
+        }
+
+        // A header or a setting has a line to itself.
+        let next_word = after_value.strip_prefix(' ').unwrap_or_default();
+        let is_in_sentence = !self.starts_line || next_word.starts_with(char::is_alphabetic);
+        is_prose_word(value) || (is_word(value) && is_in_sentence && !self.allows_any_value())
     }
 
     /// Whether this names a password or a key. Those can be ordinary words or short numbers.
@@ -105,10 +135,11 @@ impl<'a> Name<'a> {
     }
 }
 
-/// The position of the value after the `:` or `=` at `separator`, if that is a credential.
-fn credential_after(text: &str, separator: usize) -> Option<Range<usize>> {
-    let name = Name::at_end_of(&text[..separator]);
-    let sensitivity = Sensitivity::of(name.words);
+/// The position of the value after the `:` or `=` at `separator`, if that is a credential. The
+/// previous credential ends at `searched`, and is never taken for a name.
+fn credential_after(text: &str, searched: usize, separator: usize) -> Option<Range<usize>> {
+    let name = Name::at_end_of(text, searched..separator);
+    let sensitivity = name.sensitivity();
     if sensitivity == Sensitivity::Harmless {
         return None;
     }
@@ -130,11 +161,11 @@ fn credential_after(text: &str, separator: usize) -> Option<Range<usize>> {
             let follows_colon = text[separator..].starts_with(':');
 
             // A colon also appears in `vault-token:8200` and in `invalid token: expired`.
-            let is_port = !is_spaced && value.parse::<u16>().is_ok();
-            let is_prose = is_spaced && !name.starts_line && is_word(value);
-            let may_be_no_field = follows_colon && !name.is_quoted && !name.allows_any_value();
+            let may_be_host = !is_spaced && !name.is_quoted && !name.allows_any_value();
+            let is_port = may_be_host && value.parse::<u16>().is_ok();
+            let is_prose = is_spaced && name.is_followed_by_prose(value, &rest[value.len()..]);
             let is_literal = matches!(value, "null" | "true" | "false");
-            if is_literal || (may_be_no_field && (is_port || is_prose)) {
+            if is_literal || (follows_colon && (is_port || is_prose)) {
                 return None;
             }
             value
@@ -232,6 +263,17 @@ mod tests {
             ("Server=db;Password=a;b;Port=1", "Server=db;Password=[hidden];Port=1"),
             ("sent Authorization: Bearer abc to it", "sent Authorization: [hidden] to it"),
             ("Down\n  token: abc\nsince 3", "Down\n  token: [hidden]\nsince 3"),
+            ("mysql --password abc --user ann", "mysql --password [hidden] --user ann"),
+            ("run -api-key 'a b' now", "run -api-key '[hidden]' now"),
+            (r#"["--token","abc","-v"]"#, r#"["--token","[hidden]","-v"]"#),
+            ("/a?auth=abc&sig=a%2Fb&page=2", "/a?auth=[hidden]&sig=[hidden]&page=2"),
+            ("open ann:p@ss@tcp(db:3306)/x", "open [hidden]@tcp(db:3306)/x"),
+            ("db=ann:a=b@unix(/run/db)/x", "db=[hidden]@unix(/run/db)/x"),
+            ("mysql://ann:abc@tcp(db:3306)/x", "mysql://[hidden]@tcp(db:3306)/x"),
+            ("<a><password>a b</password></a>", "<a><password>[hidden]</password></a>"),
+            ("<s:Token id='1'><![CDATA[<]]></s:Token>", "<s:Token id='1'>[hidden]</s:Token>"),
+            ("Authorization: Negotiate abc", "Authorization: [hidden]"),
+            (r#"Get \"/?token=SECRET4\": refused"#, r#"Get \"/?token=[hidden]\": refused"#),
             ("password:1234", "password:[hidden]"),
             ("with password: swordfish.", "with password: [hidden]."),
             ("its API key = 'a b' failed", "its API key = '[hidden]' failed"),
@@ -253,6 +295,14 @@ mod tests {
             "key=db1 at 03:00, disk=95%",
             "https://social.test:8443/@ann and http://[::1]/@bob",
             "the password has expired",
+            "Authorization: denied for 300 users",
+            "Authorization: slow for 300 users",
+            "Password: expired",
+            r#"Post \"https://a.test/oauth/token\": connection refused"#,
+            "--password is required, or --password-file a or --no-password b",
+            "mysql --password --user ann",
+            "usage: login <password> <host>",
+            "ann@tcp(db:3306)/x?key=db1 got sig=term with auth=ldap",
         ] {
             assert_eq!(hide_in_text(text), text);
         }

@@ -1,0 +1,57 @@
+//! Finds the credentials in a command line, such as `--password abc`. With `=` in place of the
+//! space, an option is a field like any other.
+
+use std::ops::Range;
+
+use super::{
+    QUOTES, Sensitivity, bare_value, generated_value, is_name_character, is_prose_word,
+    quoted_value,
+};
+
+/// How the names of options start that take no value.
+const SWITCH_PREFIXES: [&str; 3] = ["ask-", "no-", "skip-"];
+
+pub(super) fn find(text: &str) -> Vec<Range<usize>> {
+    let mut credentials = Vec::new();
+    let mut searched = 0;
+    for (dash, _) in text.match_indices('-') {
+        if dash >= searched
+            && !text[..dash].ends_with(is_name_character)
+            && let Some(credential) = value_of_option(text, dash)
+        {
+            searched = credential.end;
+            credentials.push(credential);
+        }
+    }
+    credentials
+}
+
+/// The position of the value of the option that starts at `dash`, if that is a credential.
+fn value_of_option(text: &str, dash: usize) -> Option<Range<usize>> {
+    let after_name = text[dash..].trim_start_matches(is_name_character);
+    let name = text[dash..text.len() - after_name.len()].trim_start_matches('-');
+    let sensitivity = Sensitivity::of(name);
+    let is_switch = SWITCH_PREFIXES.into_iter().any(|prefix| name.starts_with(prefix));
+    if sensitivity == Sensitivity::Harmless || is_switch {
+        return None;
+    }
+
+    // The arguments may also be the strings of a JSON array.
+    let rest = after_name.strip_prefix(' ').or_else(|| after_name.strip_prefix("\","))?;
+    let rest = rest.trim_start_matches(' ');
+    let quote = QUOTES.into_iter().find(|quote| rest.starts_with(quote));
+    let rest = &rest[quote.map_or(0, str::len)..];
+
+    // The next option is no value, and an `=` makes this one a field.
+    if rest.starts_with(['-', '=']) {
+        return None;
+    }
+    let value = match quote {
+        _ if sensitivity == Sensitivity::Key => generated_value(rest)?,
+        Some(quote) => quoted_value(rest, quote, false),
+        None => bare_value(rest),
+    };
+
+    let start = text.len() - rest.len();
+    (!value.is_empty() && !is_prose_word(value)).then_some(start..start + value.len())
+}
