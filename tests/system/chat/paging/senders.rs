@@ -281,3 +281,16 @@ fn alert_that_joins_an_acknowledged_pagerduty_group_pages() {
     sender.send(&team, 0, &sender.resolved);
     team.wait_for_states(&["resolved"; 2]);
 }
+
+#[test]
+fn body_with_the_wrong_method_is_reported_as_lost() {
+    for method in ["PUT", "PATCH"] {
+        let team = Team::new(1);
+        let url = &team.urls[0];
+        assert_eq!(http_request(method, url, &[], b"").status, 405);
+        assert_eq!(team.messages(), [] as [Value; 0]);
+
+        assert_eq!(http_request(method, url, &[], b"disk full").status, 405);
+        team.wait_for_states(&["firing"]);
+    }
+}

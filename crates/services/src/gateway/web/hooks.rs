@@ -200,13 +200,13 @@ impl WebGateway {
             return Err(HookError::new(StatusCode::FORBIDDEN, "https_required", reason));
         }
 
-        if request.method != Method::POST {
-            let reason = r#"send a POST request with a body such as {"text":"Hello"}"#;
-            return Err(HookError::new(
-                StatusCode::METHOD_NOT_ALLOWED,
-                "method_not_allowed",
-                reason,
-            ));
+        // A paging webhook reports an alert that came with the wrong method. A link preview's `GET`
+        // is no alert.
+        let is_post = request.method == Method::POST;
+        let is_upload = matches!(request.method, Method::PUT | Method::PATCH);
+        let may_be_alert = is_upload && !body.is_end_stream();
+        if !is_post && !may_be_alert {
+            return Err(wrong_method());
         }
 
         let secret = secret_in(request.uri.path());
@@ -217,6 +217,15 @@ impl WebGateway {
 
         // Check the secret first, so that strangers can't make the server hold and parse bodies.
         let kind = until(deadline, check_secret(&mut session, &secret)).await?;
+        if !is_post {
+            return Err(match kind {
+                WebhookKind::Ordinary => wrong_method(),
+                WebhookKind::Paging => {
+                    PagingRequest::new(session, secret).refuse(wrong_method()).await
+                }
+            });
+        }
+
         if kind == WebhookKind::Paging {
             let share = self.0.workers.paging_share(secret.reveal());
             let paging = PagingRequest::new(session, secret);
@@ -344,6 +353,11 @@ async fn retry_ids(
     let mut items = session.call(|request| session::Request::Ping(Plain { request })).await?;
     let Some(Item::Pong(pong)) = items.pop() else { return Err(not_responding()) };
     Ok(Some(RetryIds::new(key.candidates(pong.clock_ms))))
+}
+
+fn wrong_method() -> HookError {
+    let reason = r#"send a POST request with a body such as {"text":"Hello"}"#;
+    HookError::new(StatusCode::METHOD_NOT_ALLOWED, "method_not_allowed", reason)
 }
 
 fn not_responding() -> Rejection {

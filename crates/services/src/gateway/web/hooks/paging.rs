@@ -51,20 +51,26 @@ impl PagingRequest {
         body: &mut Incoming,
         headers: &HeaderMap,
     ) -> Result<HttpResponse, HookError> {
-        let error = match self.receive_and_post(share, body, headers).await {
-            Ok(response) => return Ok(response),
-            Err(error) => error,
-        };
+        match self.receive_and_post(share, body, headers).await {
+            Ok(response) => Ok(response),
+            Err(error) => Err(self.refuse(error).await),
+        }
+    }
 
+    /// Reports that the request's alerts are lost, and returns the error to respond with.
+    pub(super) async fn refuse(mut self, error: HookError) -> HookError {
         if let Some(cause) = loss_cause(&error) {
-            until(Instant::now() + REQUEST_LIMIT, self.report_loss(cause)).await?;
+            let deadline = Instant::now() + REQUEST_LIMIT;
+            if let Err(failure) = until(deadline, self.report_loss(cause)).await {
+                return failure;
+            }
         }
 
         // Alertmanager would give up after a 429, so it gets a 503 instead.
         if error.status == StatusCode::TOO_MANY_REQUESTS {
-            return Err(Rejection::unavailable(error.reason).into());
+            return Rejection::unavailable(error.reason).into();
         }
-        Err(error)
+        error
     }
 
     async fn receive_and_post(
@@ -180,7 +186,7 @@ impl PagingRequest {
 fn loss_cause(error: &HookError) -> Option<LossCause> {
     match error.status {
         StatusCode::BAD_REQUEST if error.is_over_budget => Some(LossCause::TooLarge),
-        StatusCode::BAD_REQUEST => Some(LossCause::Invalid),
+        StatusCode::BAD_REQUEST | StatusCode::METHOD_NOT_ALLOWED => Some(LossCause::Invalid),
         StatusCode::PAYLOAD_TOO_LARGE => Some(LossCause::TooLarge),
         StatusCode::REQUEST_TIMEOUT => Some(LossCause::TimedOut),
         StatusCode::TOO_MANY_REQUESTS => Some(LossCause::TooFast),
