@@ -63,8 +63,8 @@ fn read_json(json: &str, request_key: &[u8]) -> Result<Alerts, HookError> {
     }
 
     match payload::parse(json) {
-        Ok(payload) => read_object(&payload, request_key),
-        Err(_) => Ok(read_malformed(json, request_key)),
+        Ok(payload) if !malformed::is_ambiguous(json) => read_object(&payload, request_key),
+        _ => Ok(read_malformed(json, request_key)),
     }
 }
 
