@@ -1,6 +1,7 @@
 //! The formats that a paging webhook reads, and the requests that it has to refuse.
 
 use chatty_tests::{HttpConnection, code_blocks};
+use nix::sys::signal::Signal;
 
 use super::*;
 
@@ -292,5 +293,23 @@ fn body_with_the_wrong_method_is_reported_as_lost() {
 
         assert_eq!(http_request(method, url, &[], b"disk full").status, 405);
         team.wait_for_states(&["firing"]);
+    }
+}
+
+#[test]
+fn alert_is_posted_although_its_sender_left_before_the_server_read_it() {
+    let team = Team::new(1);
+    team.cluster.signal("s1", Signal::SIGSTOP);
+
+    // The second body takes the server several reads.
+    for body in ["disk full".to_owned(), "disk full\n".repeat(3000)] {
+        let length = format!("Content-Length: {}", body.len());
+        drop(HttpConnection::send("POST", &team.urls[0], &[&length], body.as_bytes()));
+    }
+    team.cluster.signal("s1", Signal::SIGCONT);
+
+    team.wait_for_states(&["firing"; 2]);
+    for message in team.messages() {
+        assert_eq!(message["alert"]["title"], "disk full");
     }
 }

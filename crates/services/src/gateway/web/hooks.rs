@@ -143,14 +143,14 @@ impl From<Excess> for HookError {
 
 impl WebGateway {
     /// Responds to a request for a path under [`PREFIX`]. For this route, `admission` is an error
-    /// only if the request came unencrypted.
-    pub(super) async fn respond_to_webhook(
+    /// only if the request came unencrypted. The work starts even if the result is never polled.
+    pub(super) fn respond_to_webhook(
         &self,
         request: Request<Incoming>,
         caller: Caller,
         admission: Result<Admitted, Blocked>,
-    ) -> HttpResponse {
-        // This future is dropped when the sender disconnects, which must not lose an alert. So a task
+    ) -> impl Future<Output = HttpResponse> + use<> {
+        // The future is dropped when the sender disconnects, which must not lose an alert. So a task
         // does the work. It holds a session, so the limit on those bounds the number of tasks.
         let (mut responder, response) = oneshot::channel();
         let gateway = self.clone();
@@ -164,7 +164,9 @@ impl WebGateway {
             };
             let _ = responder.send(response);
         });
-        response.await.unwrap_or_else(|_| HookError::from(not_responding()).into_response())
+        async move {
+            response.await.unwrap_or_else(|_| HookError::from(not_responding()).into_response())
+        }
     }
 
     /// Builds the response for an error. `body` is what remains of the request's.

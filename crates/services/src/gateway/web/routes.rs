@@ -18,6 +18,7 @@ use std::time::{Duration, SystemTime};
 use bytes::Bytes;
 use chatty_core::node::setting_table::EMAIL_HOST;
 use chatty_core::session::ServerState;
+use futures_util::future::Either;
 use hyper::body::Incoming;
 use hyper::header::{ACCESS_CONTROL_ALLOW_ORIGIN, CONNECTION, HeaderValue, LOCATION, VARY};
 use hyper::server::conn::http1;
@@ -172,7 +173,8 @@ impl WebGateway {
         let service = service_fn(move |request| {
             let (gateway, deadline) = shared.clone();
             deadline.renew();
-            async move { Ok::<_, Infallible>(gateway.respond(request, caller, deadline).await) }
+            let response = gateway.respond(request, caller, deadline);
+            async move { Ok::<_, Infallible>(response.await) }
         });
 
         let connection = http1::Builder::new()
@@ -193,23 +195,45 @@ impl WebGateway {
     }
 
     /// Responds to one request, whether it is admitted or blocked.
-    pub(super) async fn respond(
+    ///
+    /// If a client has already disconnected when its request is read, hyper drops the future without
+    /// polling it. That must not lose an alert, so a webhook's handler starts in this call. Allowing
+    /// half-closed connections instead would hide from all handlers that their client has gone.
+    pub(super) fn respond(
         &self,
-        mut request: Request<Incoming>,
+        request: Request<Incoming>,
         caller: Caller,
         deadline: Deadline,
-    ) -> StreamedResponse {
+    ) -> impl Future<Output = StreamedResponse> + use<> {
         let (route, admission) = self.find_route(request.uri().path(), request.headers(), caller);
+        let gateway = self.clone();
+        if matches!(route, Route::Webhook) {
+            let response = self.respond_to_webhook(request, caller, admission);
+            return Either::Left(async move {
+                let response = response.await;
+                gateway.with_security_headers(response)
+            });
+        }
+        Either::Right(async move {
+            gateway.respond_on_route(route, request, caller, admission, deadline).await
+        })
+    }
 
-        // The API, webhooks and files report a blocked request themselves, because programs expect
+    /// Responds to a request that is not for a webhook.
+    async fn respond_on_route(
+        &self,
+        route: Route,
+        mut request: Request<Incoming>,
+        caller: Caller,
+        admission: Result<Admitted, Blocked>,
+        deadline: Deadline,
+    ) -> StreamedResponse {
+        // The API and files report a blocked request themselves, because programs expect
         // a refusal in the format of their route. The order of the arms makes one exception: a
         // request for a file without TLS is redirected like any other.
-        let mut response = match (route, admission) {
+        let response = match (route, admission) {
             (Route::Api, admission) => {
                 return api::respond(self, request, caller, admission, deadline).await;
-            }
-            (Route::Webhook, admission) => {
-                self.respond_to_webhook(request, caller, admission).await
             }
             (_, Err(Blocked::Plaintext)) => self.refuse_plaintext(&request, caller),
             (Route::File, admission) => {
@@ -221,7 +245,10 @@ impl WebGateway {
                 result.unwrap_or_else(|refusal| refusal)
             }
         };
+        self.with_security_headers(response)
+    }
 
+    fn with_security_headers(&self, mut response: HttpResponse) -> StreamedResponse {
         add_security_headers(&mut response, self.site().policy.clone());
         files::streamed(response)
     }
@@ -294,7 +321,7 @@ impl WebGateway {
                 invitation::preview(&self.0.inbox, headers).await
             }
             Route::Dashboard => self.live_json(uri, headers, host, caller).await?,
-            // `respond` has already handled these.
+            // The callers have already handled these.
             Route::Api | Route::File | Route::Webhook => return Err(not_found()),
         };
         Ok(allow_origin(response, admitted.origin))
