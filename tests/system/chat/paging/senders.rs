@@ -313,3 +313,20 @@ fn alert_is_posted_although_its_sender_left_before_the_server_read_it() {
         assert_eq!(message["alert"]["title"], "disk full");
     }
 }
+
+#[test]
+fn tail_prints_the_new_state_of_an_alert_with_its_edit() {
+    let team = Team::new(1);
+    let tail = team.bob.tail("alerts");
+    let sender = script();
+    sender.send(&team, 0, &sender.firing);
+    tail.wait_for_object("the alert fires", |object| object["alert"]["state"] == "firing");
+    team.bob.ok(&["paging", "acknowledge", "alerts"]);
+
+    sender.send(&team, 0, &sender.resolved);
+    let edit = tail.wait_for_object("the alert is resolved", |object| {
+        object["type"] == "edit" && object["alert"]["state"] == "resolved"
+    });
+    assert_eq!(edit["alert"]["acknowledged_by"], json!(["bob"]));
+    assert_eq!(edit["alert"], team.messages()[0]["alert"]);
+}

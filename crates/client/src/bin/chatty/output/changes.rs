@@ -9,6 +9,9 @@ use chatty_client::{DetailedMessage, MessageAction, MessageUpdate, MessagesStale
 use chatty_protocol::types::alert::State;
 use chatty_protocol::types::content::Content;
 use serde::Serialize;
+use serde_json::Value;
+
+use super::content::alert_object;
 
 /// The users who reacted with one emoji.
 #[derive(Serialize)]
@@ -56,6 +59,9 @@ pub struct ChangeObject<'a> {
 enum ActionKeys<'a> {
     Edit {
         text: &'a str,
+        /// The new state, if the message is an alert.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        alert: Option<Value>,
     },
     Delete {},
     /// `added` is false if the reaction was removed. `reactions` is the message's new, whole list.
@@ -73,7 +79,12 @@ impl<'a> ChangeObject<'a> {
         let annotations = &update.annotations;
         let (kind, action) = match &cause.action {
             MessageAction::Edited => {
-                ("edit", ActionKeys::Edit { text: &annotations.edit.as_ref()?.text })
+                let edit = annotations.edit.as_ref()?;
+                let alert = edit
+                    .extensions
+                    .alert()
+                    .map(|alert| alert_object(&alert, &annotations.reactions));
+                ("edit", ActionKeys::Edit { text: &edit.text, alert })
             }
             MessageAction::Deleted => ("delete", ActionKeys::Delete {}),
             MessageAction::Reacted { emoji, added } => {
@@ -99,7 +110,7 @@ impl<'a> ChangeObject<'a> {
     /// looks for `nick: text` doesn't take an edit for a new message.
     pub fn line(&self) -> String {
         let action = match &self.action {
-            ActionKeys::Edit { text } => format!("edited a message to \"{text}\""),
+            ActionKeys::Edit { text, .. } => format!("edited a message to \"{text}\""),
             ActionKeys::Delete {} => "deleted a message".to_owned(),
             ActionKeys::Reaction { emoji, added: true, .. } => format!("reacted with {emoji}"),
             ActionKeys::Reaction { emoji, added: false, .. } => {

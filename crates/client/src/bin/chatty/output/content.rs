@@ -57,7 +57,8 @@ fn content_entry(message: &DetailedMessage) -> Option<(&'static str, Value)> {
     }
 }
 
-fn alert_object(alert: &AlertContent, reactions: &[Reaction]) -> Value {
+/// Describes an alert. `reactions` are those to its message.
+pub(super) fn alert_object(alert: &AlertContent, reactions: &[Reaction]) -> Value {
     let report = &alert.report;
     let labels = report.labels.iter().map(|label| (label.name.clone(), label.value.clone()));
     json!({

@@ -367,6 +367,8 @@ pub(super) struct Change {
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    alert: Option<Alert>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     emoji: Option<String>,
     /// Whether the reaction was added or removed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -394,6 +396,7 @@ impl Change {
             account: cause.account.to_string(),
             time: Timestamp(cause.time_ms).to_string(),
             text: None,
+            alert: None,
             emoji: None,
             added: None,
             reactions: None,
@@ -402,7 +405,10 @@ impl Change {
         Some(match cause.action {
             MessageAction::Deleted => deletion,
             MessageAction::Edited => {
-                Self { r#type: "edit", text: Some(annotations.edit?.text), ..deletion }
+                let edit = annotations.edit?;
+                let alert =
+                    edit.extensions.alert().map(|alert| Alert::new(alert, &annotations.reactions));
+                Self { r#type: "edit", text: Some(edit.text), alert, ..deletion }
             }
             MessageAction::Reacted { emoji, added } => Self {
                 r#type: "reaction",
