@@ -63,6 +63,7 @@ use history::retention::RetentionState;
 use notifications::Notifiers;
 use notifications::activity::{self, Activity};
 use notifications::push::Pushes;
+use notifications::responsiveness::Responsiveness;
 use presence::Presence;
 use presence::away::AwayStatuses;
 use servers::availability::{self, Announced};
@@ -113,6 +114,8 @@ pub(crate) struct Chat {
     /// The sessions that watch their user's Activity, which is the list of their mentions and
     /// threads.
     pub(crate) activity: Activity,
+    /// Which sessions count as a way to page their users.
+    pub(crate) responsiveness: Responsiveness,
     /// The cursors and read times that the servers keep for gateway clients.
     pub(crate) positions: Positions,
     /// The messages that are not delivered until this server knows who may not read them.
@@ -191,6 +194,7 @@ impl Chat {
             tails: HistoryCache::load(loaded),
             marks: ReadMarkers::default(),
             activity: Activity::default(),
+            responsiveness: Responsiveness::default(),
             positions: Positions::default(),
             withheld: Withheld::load(loaded),
             addresses: Addresses::default(),
@@ -222,6 +226,7 @@ impl Chat {
         self.subscriptions_timeout(node, now);
         self.show_withheld(node, now);
         activity::watchers::handle_timeout(self, node, now);
+        self.responsiveness.handle_timeout(&mut self.presence, now.time);
         self.scheduler.handle_timeout(&mut self.sessions.reads, node, now);
         self.start_alert_batch(node, now);
 
@@ -250,6 +255,7 @@ impl Chat {
             self.deletion_scans.next_deadline(),
             self.marks.next_deadline(),
             self.activity.next_deadline(),
+            self.responsiveness.next_deadline(),
             self.positions.next_deadline(),
             self.handover.next_deadline(),
             self.pushes.next_deadline(),
@@ -454,11 +460,10 @@ impl Chat {
         self.withheld.assert_invariants();
         self.restrictions.assert_invariants();
 
-        // Presence must match the sessions. A session that is sent pages has an extra entry for
-        // the pseudo-room `NOTIFIED`, unless it belongs to the HTTP API.
-        let watchers =
-            self.activity.paged_sessions().filter(|(_, session)| !self.sessions.is_api(*session));
-        let extra_entries = watchers.map(|(account, _)| (account, presence::NOTIFIED));
+        // Presence must match the sessions. A responsive session has an extra entry for the
+        // pseudo-room `NOTIFIED`.
+        let responsive = self.responsiveness.responsive_accounts();
+        let extra_entries = responsive.map(|account| (account, presence::NOTIFIED));
         self.presence.assert_invariants(self.sessions.presence_entries().chain(extra_entries));
 
         self.away_statuses.assert_invariants();

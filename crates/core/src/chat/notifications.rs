@@ -6,11 +6,14 @@
 //! Pushes and emails are the *notifiers*. Each owns its state and has no access to the whole
 //! [`Chat`]. It borrows a [`Context`], and returns [`Effect`]s, which its caller then applies to
 //! the chat.
+//!
+//! `responsiveness` decides which connected clients count as a way to page their users.
 
 pub(crate) mod activity;
 mod describe;
 pub mod email;
 pub mod push;
+pub(crate) mod responsiveness;
 #[cfg(test)]
 mod tests;
 
@@ -109,6 +112,12 @@ impl Effect {
     pub(crate) fn apply(self, chat: &mut Chat, node: &mut Node, now: Now) {
         match self {
             Self::Alert { mut sessions, alert } => {
+                if alert.line.event.is_alert() {
+                    for id in &sessions {
+                        chat.responsiveness.on_paged(now.time, *id);
+                    }
+                }
+
                 // A slow client loses the alert, not its connection. The message is still in its
                 // user's Activity.
                 sessions.retain(|id| !chat.is_backlogged(node, *id));

@@ -33,9 +33,10 @@ use index::PresenceIndex;
 /// attached.
 pub(super) type PresenceKey = (AccountId, Option<RoomId>);
 
-/// The pseudo-room of the entry that says that an account has a session that gets notifications.
-/// The sessions of IRC clients and scripts get none. No session can open this room, so earlier
-/// releases show the entry nowhere.
+/// The pseudo-room of the entry that says that an account has a session that gets notifications,
+/// and whose client shows that it runs (see `notifications/responsiveness.rs`). The sessions of IRC
+/// clients and scripts get none. No session can open this room, so earlier releases show the entry
+/// nowhere.
 pub(crate) const NOTIFIED: Option<RoomId> = Some(RoomId::cluster());
 
 /// The maximum number of entries per frame. Longer updates are split.
@@ -253,7 +254,7 @@ impl Presence {
         self.index.has((account, None))
     }
 
-    /// Whether an account has a session on any server that gets notifications.
+    /// Whether an account has a responsive session on any server that gets notifications.
     pub(crate) fn is_notified(&self, account: AccountId) -> bool {
         self.index.has((account, NOTIFIED))
     }

@@ -107,6 +107,8 @@ pub(crate) struct Session {
 struct ClientInfo {
     /// The client's address, and the policy of the listener that it connected to.
     admission: ClientAdmission,
+    /// The minor version of the client's protocol, or 0 until it attaches.
+    minor: u16,
     /// Which IDs the client uses for rooms.
     addressing: RoomAddressing,
     /// Whether the client receives direct messages.
@@ -307,6 +309,11 @@ impl Sessions {
         self.all.get(&id).map_or(NO_ACCOUNT, |session| session.account)
     }
 
+    /// The minor version of the protocol that a session's client speaks.
+    pub(crate) fn client_minor(&self, id: SessionId) -> u16 {
+        self.all.get(&id).map_or(0, |session| session.client.minor)
+    }
+
     /// Whether a session has a room open.
     pub(crate) fn has_open(&self, id: SessionId, room: RoomId) -> bool {
         self.all.get(&id).is_some_and(|session| session.rooms.contains_key(&room))
@@ -394,6 +401,7 @@ impl Session {
             account: NO_ACCOUNT,
             client: ClientInfo {
                 admission: ClientAdmission::default(),
+                minor: 0,
                 addressing: RoomAddressing::Ids,
                 direct: false,
                 message_updates: false,

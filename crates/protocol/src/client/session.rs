@@ -4,7 +4,8 @@
 //!
 //! - It passes each *item*, which is a response or an update from the server, to its handler.
 //! - It checks that the server is alive. The client pings a quiet server, and fails over if the
-//!   server stays silent. The timeouts grow with the round trip, which the pings measure.
+//!   server stays silent. The timeouts grow with the round trip, which the pings measure. Pings
+//!   also show the server that the client runs, so that its user can be paged.
 //!
 //! Three things modify that check:
 //!
@@ -19,6 +20,7 @@ use std::time::Duration;
 
 use super::server_clock::SKEW_MAX_MS;
 use crate::features::FeatureUpdate as _;
+use crate::features::account::notifications::Alert;
 use crate::features::admin::sites::SitesUpdate;
 use crate::features::durability::{
     ChangeLost, ChangeStatus, RestrictedRoomNames, UnreplicatedRestriction,
@@ -58,6 +60,9 @@ const RESTING_PING_PERIOD: Duration = Duration::from_secs(25);
 /// The least time that a resting client waits for a ping's response. A phone's radio may have to
 /// wake up first.
 const RESTING_PING_TIMEOUT_MIN: Duration = Duration::from_secs(10);
+
+/// How often a client pings a server that is never quiet.
+const BUSY_PING_PERIOD: Duration = Duration::from_mins(1);
 
 /// Which part of the item stream the session is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -223,6 +228,12 @@ impl Session {
     }
 }
 
+/// Whether an item notifies the user of an alert from their monitoring.
+fn is_page(item: &Item) -> bool {
+    let Item::Fact(update) = item else { return false };
+    Alert::read(update).is_some_and(|alert| alert.line.event.is_alert())
+}
+
 impl Client {
     /// Acts on a deadline of the session that has passed: finishes a detach, leaves a dead or
     /// silent server, or sends a ping.
@@ -254,6 +265,16 @@ impl Client {
 
         let conn = session.conn;
         self.send(conn, Request::Ping(Plain { request }));
+    }
+
+    /// Pings in answer to a page, or if the last ping was long ago. A server only counts a session as
+    /// a way to reach its user while it hears from the client. An item triggers this because a
+    /// hidden tab handles items at once, whereas its timers may fire only once a minute.
+    fn show_responsiveness(&mut self, now: Time, item: &Item) {
+        let Phase::Attached(session) = &self.phase else { return };
+        if is_page(item) || now.since(session.pinged_at) >= BUSY_PING_PERIOD {
+            self.ping(now);
+        }
     }
 
     /// Handles the kernel's hint that nothing listens at the server's port. Anyone can forge that
@@ -290,6 +311,8 @@ impl Client {
 
     /// Passes an item to its handler, and then sends whatever has become ready to send (`pump`).
     pub(super) fn on_session_item(&mut self, now: Time, item: Item) {
+        self.show_responsiveness(now, &item);
+
         match item {
             // A second response to one attach is a harmless server bug.
             Item::Welcome(_) => {}

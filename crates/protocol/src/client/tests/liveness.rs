@@ -1,6 +1,10 @@
 //! When a client abandons a server: silence, kernel hints, and stalls of the client itself.
 
 use super::*;
+use crate::features::account::notifications::Alert;
+use crate::types::alert::AlertContent;
+use crate::types::event::TrailingFields;
+use crate::types::message::MessageDetails;
 
 #[test]
 fn silent_server_is_pinged_then_left_after_two_seconds() {
@@ -228,4 +232,48 @@ fn background_client_still_leaves_a_silent_server() {
         events(&mut client),
         [ClientEvent::Lost { server: server_name("s1"), why: LostWhy::Silent }]
     );
+}
+
+fn count_pings(client: &mut Client) -> usize {
+    let outputs = drain(client);
+    outputs.iter().filter(|output| matches!(output, Output::Request(_, Request::Ping(_)))).count()
+}
+
+/// The update that pages a user for an alert.
+fn page() -> Item {
+    let body = Body::from(Msg { nick: "monitor".into(), text: "disk".into() });
+    let mut details = MessageDetails::new([0; 16], None);
+    details.extensions.set_alert(&AlertContent::default());
+
+    let mut line = timeline_entry(1, 1, 0, "disk");
+    let event = Arc::make_mut(&mut line.event);
+    event.actor = AccountId::of_webhook(2);
+    event.body = details.encode_after(&body, &TrailingFields::default());
+    Alert::new(line, None, 0).to_item()
+}
+
+#[test]
+fn page_is_answered_without_waiting_for_a_timer() {
+    let (mut client, conn) = attached();
+    let mention = Alert::new(timeline_entry(1, 1, 0, "@ann"), None, 0);
+    client.handle(at(10), Input::Item(conn, mention.to_item()));
+    assert_eq!(count_pings(&mut client), 0);
+
+    client.handle(at(20), Input::Item(conn, page()));
+    assert_eq!(count_pings(&mut client), 1);
+}
+
+#[test]
+fn server_that_is_never_quiet_is_pinged_once_a_minute() {
+    let (mut client, conn) = attached();
+    let mut pinged_ms = Vec::new();
+    for seq in 1..=1300 {
+        let now_ms = seq * 100;
+        let entry = timeline_entry(1, seq, now_ms, "busy");
+        client.handle(at(now_ms), Input::Item(conn, shown(&entry)));
+        if count_pings(&mut client) > 0 {
+            pinged_ms.push(now_ms);
+        }
+    }
+    assert_eq!(pinged_ms, [60_000, 120_000]);
 }

@@ -224,8 +224,10 @@ pub struct SetFallback {
 #[non_exhaustive]
 pub struct GetPaging {}
 
-/// Subscribes to the user's pages for the rest of the session, which then counts as a way to reach
-/// them. It is for a client without Activity, because `WatchActivity` includes the pages.
+/// Subscribes to the user's pages for the rest of the session. It is for a client without Activity,
+/// because `WatchActivity` includes the pages. With either, the session counts as a way to reach the
+/// user while it sends some request, such as `Ping`, within 20 seconds of each page and at least
+/// every three minutes.
 ///
 /// - Response: `Done`. Then an `Alert` (74) follows for each page.
 #[request(251, Reads)]

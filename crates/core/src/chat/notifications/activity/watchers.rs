@@ -21,7 +21,6 @@ use chatty_protocol::features::timeline::activity::{
 use super::recent::RecentFlags;
 use super::{all_read_flags, begin_using, has_begun, query, undo_mark_unread, write_flags};
 use crate::bugs::bug;
-use crate::chat::presence::NOTIFIED;
 use crate::chat::{Chat, registers as kinds};
 use crate::io::{Output, Severity};
 use crate::node::Node;
@@ -101,19 +100,10 @@ impl Activity {
         watcher.sessions.iter().copied().collect()
     }
 
-    /// All sessions that are sent pages, each with its account.
-    pub(crate) fn paged_sessions(&self) -> impl Iterator<Item = (AccountId, SessionId)> + '_ {
-        self.paged.iter().copied()
-    }
-
     /// The sessions of an account that are sent its pages.
     pub(crate) fn paged_sessions_of(&self, account: AccountId) -> Vec<SessionId> {
         let of_account = (account, SessionId(0))..=(account, SessionId(u64::MAX));
         self.paged.range(of_account).map(|(_, id)| *id).collect()
-    }
-
-    pub(crate) fn is_paged(&self, account: AccountId, id: SessionId) -> bool {
-        self.paged.contains(&(account, id))
     }
 
     /// The accounts that have watching sessions.
@@ -217,12 +207,12 @@ impl Activity {
 }
 
 /// Makes a session receive its user's pages.
-pub(crate) fn watch_pages(chat: &mut Chat, id: SessionId) {
+pub(crate) fn watch_pages(chat: &mut Chat, now: Time, id: SessionId) {
     let account = chat.sessions.account(id);
     let is_new = chat.activity.paged.insert((account, id));
     if is_new && !chat.sessions.is_api(id) {
-        // Presence records that the user has a session that gets notifications.
-        chat.presence.enter(account, NOTIFIED);
+        let minor = chat.sessions.client_minor(id);
+        chat.responsiveness.add(&mut chat.presence, now, id, account, minor);
     }
 }
 
@@ -233,7 +223,7 @@ pub(crate) fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) {
     // A failure is ignored: until the cluster uses Activity, read markers decide what is unread.
     _ = begin_using(chat, node, now);
 
-    watch_pages(chat, id);
+    watch_pages(chat, now.time, id);
     let watcher = chat.activity.watchers.entry(account).or_default();
     watcher.sessions.insert(id);
 

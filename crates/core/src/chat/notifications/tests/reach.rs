@@ -1,5 +1,7 @@
 //! Whether the people on call can be reached while ntfy fails, and how three servers back off.
 
+mod tabs;
+
 use std::cmp::Reverse;
 use std::time::Duration;
 
@@ -21,12 +23,12 @@ use crate::chat::notifications::push::rank_score;
 use crate::chat::tests::cluster::{Cluster, User, updates_of};
 use crate::io::Input;
 use crate::types::alert::Report;
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::{AccountId, RequestId, RoomId};
 use crate::types::message::Extras;
 use crate::types::push::PushOutcome::{Accepted, Failed, Rejected, RetryAfter};
 use crate::types::push::{Authority, Push, PushOutcome, PushSettings};
 use crate::types::secret::Secret;
-use crate::wire::session::{Level, Mode, Request, Send, Target};
+use crate::wire::session::{Level, Mode, Plain, Request, Send, Target};
 
 const ROOM: &str = "ops";
 const ON_CALL: &str = "on-call";
@@ -53,6 +55,8 @@ struct Team {
     /// all other topics.
     responses: [Option<PushOutcome>; 3],
     attempts: Vec<Attempt>,
+    /// Whether Bob's session sends a ping every second.
+    is_tab_running: bool,
 }
 
 fn web_address(server: usize) -> String {
@@ -105,8 +109,17 @@ impl Team {
         ranked.sort_by_key(|server| Reverse(rank_score(bob.account, &configs[*server].me.slot)));
 
         let responses = [Some(Accepted); 3];
-        let mut team =
-            Self { cluster, owner, bob, cid, ranked, webhook, responses, attempts: Vec::new() };
+        let mut team = Self {
+            cluster,
+            owner,
+            bob,
+            cid,
+            ranked,
+            webhook,
+            responses,
+            attempts: Vec::new(),
+            is_tab_running: false,
+        };
         // Servers send no pages just after their start.
         team.run(6);
         team
@@ -126,6 +139,12 @@ impl Team {
     fn open_tab(&mut self) {
         self.cluster.submit(&self.bob, &FollowAccount {});
         self.cluster.submit(&self.bob, &WatchActivity::default());
+        self.is_tab_running = true;
+    }
+
+    fn ping_from_tab(&mut self) {
+        let ping = Request::Ping(Plain { request: RequestId(self.cluster.next_id()) });
+        self.cluster.servers.input(self.bob.server, Input::Request(self.bob.session, ping));
     }
 
     fn fire_at(&mut self, webhook: Secret) {
@@ -161,7 +180,10 @@ impl Team {
 
     /// Runs the servers and ntfy.
     fn run(&mut self, seconds: u64) {
-        for _ in 0..seconds * STEPS_PER_SECOND {
+        for step in 0..seconds * STEPS_PER_SECOND {
+            if self.is_tab_running && step.is_multiple_of(STEPS_PER_SECOND) {
+                self.ping_from_tab();
+            }
             (0..3).for_each(|server| self.answer_pushes(server));
             self.cluster.servers.advance(Duration::from_millis(1000 / STEPS_PER_SECOND));
         }

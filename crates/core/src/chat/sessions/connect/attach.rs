@@ -223,6 +223,7 @@ impl Chat {
     pub(crate) fn attach(&mut self, node: &mut Node, now: Now, id: SessionId, mut attach: Attach) {
         if let Some(session) = self.sessions.all.get_mut(&id) {
             // The client's minor protocol version decides what it can be sent.
+            session.client.minor = attach.minor;
             session.client.addressing = RoomAddressing::of(attach.minor);
             session.client.message_updates = attach.minor >= ANNOTATIONS_SINCE;
             session.client.change_status = attach.minor >= CHANGE_STATUS_SINCE;

@@ -9,7 +9,6 @@
 use std::time::Duration;
 
 use crate::chat::Chat;
-use crate::chat::presence::NOTIFIED;
 use crate::chat::sessions::request::rate_limit::TokenBucket;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
 use crate::chat::sessions::{OpenRoom, Phase, Session};
@@ -135,14 +134,8 @@ impl Chat {
         self.sessions.unfollow(id);
         self.calls.forget(id);
         self.sessions.subscriptions.people.forget(id);
-
-        // A session that is sent its user's pages is also present in the pseudo-room `NOTIFIED`,
-        // which says that the user gets notifications.
-        let account = self.sessions.account(id);
-        if self.activity.is_paged(account, id) && !self.sessions.is_api(id) {
-            self.presence.leave(account, NOTIFIED, present_until);
-        }
-        self.activity.forget(account, id);
+        self.responsiveness.remove(&mut self.presence, id, present_until);
+        self.activity.forget(self.sessions.account(id), id);
 
         // Drop everything that the session was waiting for.
         self.sessions.schedule.blocked.remove(&id);

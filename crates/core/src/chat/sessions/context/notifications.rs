@@ -72,7 +72,7 @@ impl RequestContext<'_> {
 
     /// Sends the requester's session their pages from now on.
     pub(crate) fn watch_pages(&mut self) {
-        activity::watchers::watch_pages(self.chat, self.id);
+        activity::watchers::watch_pages(self.chat, self.now.time, self.id);
     }
 
     /// Marks the requester's Activity as seen. `shown` lists rooms, each with the key up to which

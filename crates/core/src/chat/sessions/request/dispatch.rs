@@ -87,6 +87,7 @@ impl Chat {
         request: Request,
     ) {
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
+        self.responsiveness.on_request(&mut self.presence, now.time, id);
 
         // Text codes are updates that let a client translate the server's texts. The client's
         // version is unknown before it attaches. But a client that sends feature requests skips
