@@ -29,7 +29,7 @@
 //! - `open_alerts.rs`, `on_call.rs` and `pages.rs`: webhook alerts and pages
 //! - `page_slots.rs`: how many pages are sent at once
 //! - `undelivered.rs`: webhook alerts for which nobody has got a page
-//! - `test_pushes.rs`: the pushes with which users try their subscriptions
+//! - `test_pushes.rs` and `test_turns.rs`: the pushes with which users try their subscriptions
 //! - `destination.rs` and `attempts.rs`: the pushes that are being sent, and their outcomes
 //! - `records.rs`: whether each subscription works
 //! - `backoff.rs`: the delays after failures
@@ -52,6 +52,7 @@ mod records;
 pub mod reminders;
 mod rules;
 mod test_pushes;
+mod test_turns;
 mod undelivered;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -83,11 +84,13 @@ use pages::Pages;
 use records::Records;
 use reminders::{FIRST_ROUND, Reminders};
 use rules::{Medium, Message, Plan, Recipient};
+use test_pushes::TestId;
+use test_turns::RunningTest;
 
 pub(crate) use destination::Destination;
 pub(super) use interests::Interests;
 pub(super) use rules::is_missed;
-pub(crate) use test_pushes::Test;
+pub(crate) use test_turns::Test;
 
 /// How long the first-ranked server waits before it sends a push.
 pub const FIRST_DELAY: Duration = Duration::from_secs(3);
@@ -144,8 +147,10 @@ pub(crate) struct Pushes {
     /// The pushes in flight that the driver has not taken yet.
     outbox: VecDeque<Push>,
     pacing: pacing::Pacing,
-    /// The test notifications in flight, and the requests that wait for their outcomes.
-    tests: BTreeMap<PushId, Test>,
+    /// The test notifications in flight, including those that other servers have asked for.
+    tests: BTreeMap<PushId, TestId>,
+    /// The tests whose requests wait at this server.
+    running_tests: BTreeMap<TestId, RunningTest>,
     /// The number of the latest [`PushId`]. Tasks, tests and pages share the sequence.
     last_id: u64,
     /// No task is decided before this time. It is set while this server is catching up.
@@ -195,6 +200,7 @@ impl Pushes {
             self.open_alerts.next_deadline(),
             self.pages.next_deadline(),
             self.next_attempt_deadline(),
+            self.next_test_deadline(),
         ];
         deadlines.into_iter().flatten().min()
     }
@@ -534,6 +540,7 @@ impl Pushes {
         now: Now,
     ) -> Vec<Effect> {
         let mut effects = self.fail_overdue_attempts(node, now);
+        effects.extend(self.advance_tests(now.time));
         self.reminders.start_read(context.reads, node, now);
         self.start_rounds(context, node, now);
         self.decide_due(context, node, now);
@@ -589,7 +596,8 @@ impl Pushes {
 
         let subscription = &attempt.destination.subscription;
         if let Some(test) = self.tests.remove(&id) {
-            effects.extend(test.on_sent(outcome));
+            let revision = attempt.destination.revision;
+            effects.extend(self.on_test_sent(node, now.time, test, revision, outcome));
         } else if let Some(task) = self.in_flight.remove(&id) {
             effects.extend(self.on_task_sent(node, now, task, subscription.is_ntfy(), outcome));
         } else {

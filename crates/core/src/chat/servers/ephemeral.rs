@@ -15,6 +15,7 @@ use crate::chat::features::room::entry;
 use crate::chat::features::timeline::{signals, typing};
 use crate::chat::history::positions::POSITION_EVENT;
 use crate::chat::history::read_markers;
+use crate::chat::notifications::Notifiers;
 use crate::chat::notifications::push::notices::PUSH_EVENT;
 use crate::chat::presence::away;
 use crate::chat::servers::{availability, listeners, problems};
@@ -77,7 +78,8 @@ impl Chat {
             NOTICE_EVENT => GatewayContext::new(self, node, now).on_notice(server_name, &event),
             PROFILE_EVENT => GatewayContext::new(self, node, now).on_profile(&event),
             PUSH_EVENT => {
-                if let Some(effect) = self.pushes.on_notice(node, now, server_name, &event) {
+                let Notifiers { pushes, context, .. } = Notifiers::of(self);
+                for effect in pushes.on_notice(&context, node, now, server_name, &event) {
                     effect.apply(self, node, now);
                 }
             }

@@ -16,8 +16,8 @@ const RETRY_AFTER: Duration = Duration::from_secs(40);
 /// Enough seconds for a test's result to reach the other servers.
 const SHARED_WITHIN: u64 = 5;
 
-/// The push service is down while Bob has an idle tab. No alert is open at first, so only the
-/// server that sends the tests sees them fail.
+/// The push service is down while Bob has an idle tab. No alert is open at first, so only tests
+/// show that.
 pub(in crate::scenarios::push) fn the_push_service_is_down(
     world: &mut PushScenario<'_>,
 ) -> ScenarioResult {

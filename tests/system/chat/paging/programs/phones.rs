@@ -35,7 +35,7 @@ fn health_fails_from_two_failed_tests_until_one_gets_through() {
     ntfy.subscribe(&team.bob, &[]);
     wait_for_bobs_reach(team, "ntfy");
 
-    // Only s1 sees the failures.
+    // Each test counts as one failure, although all servers try it.
     ntfy.stop();
     for _ in 0..2 {
         team.bob.on("s1").refused(&["paging", "test"]);

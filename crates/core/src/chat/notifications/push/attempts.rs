@@ -11,7 +11,7 @@ use super::backoff::is_refusal;
 use super::destination::{Destination, Revision};
 use super::notices::{Notice, RECORDS_MINOR};
 use super::records::Record;
-use crate::chat::notifications::Effect;
+use crate::chat::notifications::{Context, Effect};
 use crate::node::Node;
 use crate::types::id::{AccountId, ServerName};
 use crate::types::push::{Push, PushId, PushOutcome, SubscriptionId};
@@ -117,25 +117,46 @@ impl Pushes {
         let known = self.records.get(revision);
         let is_ordinary = attempt.purpose == Purpose::Ordinary;
 
-        let record = if outcome == PushOutcome::Accepted {
+        if outcome == PushOutcome::Accepted {
             self.backoffs.on_success(revision);
             // Ordinary pushes are too many to report, unless they end a series of failures.
             if is_ordinary && !known.has_failures() {
                 return Vec::new();
             }
-            known.after_success(node.clock.client_time_ms(now))
-        } else if is_ordinary {
+            let record = known.after_success(node.clock.client_time_ms(now));
+            return self.share_record(revision, record);
+        }
+        if is_ordinary {
             self.backoffs.mark_failed(revision);
             return Vec::new();
-        } else {
-            self.backoffs.on_failure(now.time, &attempt.destination, outcome);
-            // While this attempt hung, another one got through.
-            if known.succeeded_ms() > attempt.known_success_ms {
-                return Vec::new();
-            }
-            known.after_failure(is_refusal(outcome))
-        };
+        }
 
+        self.backoffs.on_failure(now.time, &attempt.destination, outcome);
+        // Other servers may yet get a test through. `test_turns.rs` counts it if none does.
+        if attempt.purpose == Purpose::Test && !is_refusal(outcome) {
+            return Vec::new();
+        }
+        self.record_failure(revision, attempt.known_success_ms, is_refusal(outcome))
+    }
+
+    /// Counts a failure against a subscription. `known_success_ms` was its last success when the
+    /// attempt began.
+    pub(super) fn record_failure(
+        &mut self,
+        revision: Revision,
+        known_success_ms: u64,
+        is_refused: bool,
+    ) -> Vec<Effect> {
+        let known = self.records.get(revision);
+        // While this attempt hung, another one got through.
+        if known.succeeded_ms() > known_success_ms {
+            return Vec::new();
+        }
+        self.share_record(revision, known.after_failure(is_refused))
+    }
+
+    /// Applies a record that this server has made, and tells the others.
+    fn share_record(&mut self, revision: Revision, record: Record) -> Vec<Effect> {
         let Revision { account, subscription, .. } = revision;
         let broadcast = record.to_event(account, subscription).map(Effect::Broadcast);
         let for_user = self.merge_record(account, subscription, record);
@@ -164,30 +185,42 @@ impl Pushes {
     /// Handles a notice from the server `sender`.
     pub(crate) fn on_notice(
         &mut self,
+        context: &Context<'_>,
         node: &Node,
         now: Now,
         sender: &ServerName,
         event: &RawEphemeral,
-    ) -> Option<Effect> {
-        let notice: Notice = postcard::from_bytes(&event.what).ok()?;
+    ) -> Vec<Effect> {
+        let Ok(notice) = postcard::from_bytes::<Notice>(&event.what) else { return Vec::new() };
         let account = event.account;
         match notice {
             Notice::Attempted { subscription, record } => {
-                self.merge_record(account, subscription, record)
+                self.merge_record(account, subscription, record).into_iter().collect()
             }
             Notice::BackingOff { subscription, stored_at, wait_ms } => {
                 let revision = Revision { account, subscription, stored_at };
                 let wait = Duration::from_millis(wait_ms);
                 self.backoffs.on_peer_backing_off(now.time, revision, sender, wait);
-                None
+                Vec::new()
             }
+            Notice::TestWanted { subscription, stored_at, test, helper } => {
+                if helper != node.config.me.origin {
+                    return Vec::new();
+                }
+                let revision = Revision { account, subscription, stored_at };
+                self.on_test_wanted(context, node, now, test, revision)
+            }
+            Notice::Tested { test, outcome, .. } => self.on_test_outcome(now.time, test, outcome),
             _ => {
                 self.notices.record(node.clock.client_time_ms(now), account, notice);
                 let is_sender_old = node
                     .links
                     .values()
                     .any(|peer| peer.slot == *sender && peer.minor < RECORDS_MINOR);
-                if is_sender_old { self.infer_success(account, notice) } else { None }
+                if !is_sender_old {
+                    return Vec::new();
+                }
+                self.infer_success(account, notice).into_iter().collect()
             }
         }
     }

@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use super::records::Record;
 use super::reminders::LATE_MAX_MS;
+use super::test_pushes::{TestId, TestOutcome};
 use super::{AGE_MAX_MS, Task};
 use crate::bugs::bug;
 use crate::types::event::Identity;
@@ -30,8 +31,8 @@ use crate::wire::frame::RawEphemeral;
 /// the user whose subscription the notice is about.
 pub(crate) const PUSH_EVENT: u16 = 8;
 
-/// The first version of the server protocol in which servers send [`Notice::Attempted`], and report
-/// the pages that their sessions have received.
+/// The first version of the server protocol in which servers send [`Notice::Attempted`], report the
+/// pages that their sessions have received, and send tests for each other.
 pub(super) const RECORDS_MINOR: u16 = 8;
 
 /// The maximum number of notices. Beyond it, those that expire first are dropped.
@@ -57,11 +58,15 @@ pub(super) enum Notice {
     /// The service has accepted a test notification. This notice expires at once.
     Working { subscription: SubscriptionId },
     /// The subscription's record after an attempt. It is kept in `records.rs`. Version 0.5.0 can't
-    /// decode this variant or the next, and ignores them.
+    /// decode this variant or the later ones, and ignores them.
     Attempted { subscription: SubscriptionId, record: Record },
     /// The sender won't page this revision of the subscription for `wait_ms` from now, so nobody
     /// should wait for its turn. It is kept in `backoff.rs`.
     BackingOff { subscription: SubscriptionId, stored_at: Hlc, wait_ms: u64 },
+    /// The sender asks the server `helper` to send a test notification to this revision.
+    TestWanted { subscription: SubscriptionId, stored_at: Hlc, test: TestId, helper: Origin },
+    /// The answer to [`Self::TestWanted`].
+    Tested { subscription: SubscriptionId, test: TestId, outcome: TestOutcome },
 }
 
 /// What a notice is about. Only one notice is remembered for each subject.
@@ -99,7 +104,9 @@ impl Notice {
             }
             Self::Working { subscription }
             | Self::Attempted { subscription, .. }
-            | Self::BackingOff { subscription, .. } => (account, subscription, Scope::Transient),
+            | Self::BackingOff { subscription, .. }
+            | Self::TestWanted { subscription, .. }
+            | Self::Tested { subscription, .. } => (account, subscription, Scope::Transient),
             Self::Reminded { subscription, message, .. } => {
                 (account, subscription, Scope::Urgent(message))
             }
@@ -113,7 +120,11 @@ impl Notice {
             Self::Planned { due_ms, .. } => due_ms.saturating_add(AGE_MAX_MS),
             Self::Reminded { time_ms, .. } => time_ms.saturating_add(LATE_MAX_MS),
             Self::Paged { at_ms, .. } => at_ms.saturating_add(AGE_MAX_MS),
-            Self::Working { .. } | Self::Attempted { .. } | Self::BackingOff { .. } => 0,
+            Self::Working { .. }
+            | Self::Attempted { .. }
+            | Self::BackingOff { .. }
+            | Self::TestWanted { .. }
+            | Self::Tested { .. } => 0,
             Self::Paused { until_ms, .. } => until_ms,
         }
     }
@@ -126,7 +137,11 @@ impl Notice {
             Self::Planned { due_ms, .. } => due_ms,
             Self::Reminded { round, .. } => round as u64,
             Self::Paged { at_ms, .. } => at_ms,
-            Self::Working { .. } | Self::Attempted { .. } | Self::BackingOff { .. } => 0,
+            Self::Working { .. }
+            | Self::Attempted { .. }
+            | Self::BackingOff { .. }
+            | Self::TestWanted { .. }
+            | Self::Tested { .. } => 0,
             Self::Paused { until_ms, .. } => until_ms,
         }
     }

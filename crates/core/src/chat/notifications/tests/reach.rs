@@ -1,6 +1,7 @@
 //! Whether the people on call can be reached while ntfy fails, and how three servers back off.
 
 mod tabs;
+mod test_pages;
 
 use std::cmp::Reverse;
 use std::time::Duration;

@@ -11,6 +11,7 @@ use super::RequestContext;
 use crate::chat::features::account::positions::announce as announce_read_time;
 use crate::chat::history::positions::{self, PositionKey, Positions};
 use crate::chat::history::read_markers::ReadMarkers;
+use crate::chat::notifications::Notifiers;
 use crate::chat::notifications::activity::{self, NewFlag};
 use crate::chat::notifications::email::Emails;
 use crate::chat::notifications::push::on_call::OnCallTeam;
@@ -37,8 +38,8 @@ impl RequestContext<'_> {
     /// answers it later.
     pub(crate) fn send_test_push(&mut self, destination: Destination) -> Result<(), Refusal> {
         let test = Test { session: self.id, request: self.request, destination };
-        let chat = &mut *self.chat;
-        chat.pushes.send_test(&chat.state, &chat.listeners, self.node, self.now, test)
+        let Notifiers { pushes, context, .. } = Notifiers::of(self.chat);
+        pushes.start_test(&context, self.node, self.now, test)
     }
 
     /// Holds back emails until this server's writes so far are on its disk, and returns the state
