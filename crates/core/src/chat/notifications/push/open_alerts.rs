@@ -1,7 +1,9 @@
 //! Keeps the open alerts in memory, for `pages.rs` and for the requests about paging. An *alert* is
 //! a message in which a paging webhook reports a problem. The alert is *firing* until the webhook
 //! edits it to say that the problem is resolved. It is *open* while it is firing and nobody has
-//! acknowledged it.
+//! acknowledged it. After a day it *lapses*: it no longer pages, and only the index has it. Users
+//! still see it as open, but here the open and the lapsed alerts together are called
+//! *unacknowledged*.
 //!
 //! The state of an alert is always read from the disk. A *full read* fetches all recent alerts, for
 //! example at the start. After that, only the alerts that a batch of events has posted or annotated
@@ -94,9 +96,13 @@ impl OpenAlerts {
         self.reads.next_deadline()
     }
 
-    /// Whether there is nothing to page for, and nothing for [`Self::expire`] to reload.
+    /// Whether there is nothing to page for, and nothing for [`Self::expire`] to drop or reload.
     pub(super) fn is_empty(&self) -> bool {
-        self.open.is_empty() && self.index.incomplete().next().is_none()
+        let mut unacknowledged =
+            self.index.webhooks().flat_map(|webhook| self.index.unacknowledged_of(webhook));
+        self.open.is_empty()
+            && unacknowledged.next().is_none()
+            && self.index.incomplete().next().is_none()
     }
 
     /// Whether this module started the disk read with this token.
@@ -110,9 +116,9 @@ impl OpenAlerts {
         self.reads.unfinished() == Some(Purpose::Load)
     }
 
-    /// Whether every open alert of a room is either in the index or among the unread messages.
+    /// Whether every unacknowledged alert of a room is in the index or among the unread messages.
     pub(crate) fn knows_all_in(&self, room: RoomId) -> bool {
-        self.reads.unfinished().is_none()
+        !self.reads.has_full_read()
             && self.index.incomplete().all(|(other_room, _)| other_room != room)
     }
 
@@ -133,13 +139,19 @@ impl OpenAlerts {
         by_source
     }
 
-    /// The number of a webhook's open alerts, including those that are left out.
+    /// The number of a webhook's unacknowledged alerts, including those that are left out.
     pub(crate) fn count(&self, room: RoomId, webhook: AccountId) -> usize {
-        self.index.open_of((room, webhook)).count()
+        self.index.unacknowledged_of((room, webhook)).count()
     }
 
-    /// For each webhook of a room, its oldest `limit` open alerts up to the key `upto`. This
-    /// includes those that are left out, but not the unread ones.
+    /// Whether an alert that fired by `fired_by_ms` still needs an acknowledgement. A lapsed one
+    /// needs none once a newer message of the same alert is acknowledged or resolved.
+    pub(crate) fn has_overdue(&self, fired_by_ms: u64) -> bool {
+        self.index.webhooks().any(|webhook| self.index.has_overdue(webhook, fired_by_ms))
+    }
+
+    /// For each webhook of a room, its oldest `limit` unacknowledged alerts up to the key `upto`.
+    /// This includes those that are left out, but not the unread ones.
     pub(crate) fn oldest_in_room(
         &self,
         room: RoomId,
@@ -148,8 +160,9 @@ impl OpenAlerts {
     ) -> impl Iterator<Item = Vec<Identity>> {
         let webhooks = self.index.webhooks().filter(move |(other_room, _)| *other_room == room);
         webhooks.map(move |webhook| {
-            let open = self.index.open_of(webhook).filter(|(_, record)| record.key <= upto);
-            let messages = open.map(|(message, _)| message);
+            let unacknowledged = self.index.unacknowledged_of(webhook);
+            let seen = unacknowledged.filter(|(_, record)| record.key <= upto);
+            let messages = seen.map(|(message, _)| message);
             messages.filter(|message| !self.reads.is_unread(*message)).take(limit).collect()
         })
     }
@@ -261,7 +274,7 @@ impl OpenAlerts {
 
     /// Handles the result of the disk read in progress.
     pub(super) fn on_read(&mut self, now: Time, rows: Rows) {
-        let found = self.reads.finish(now, rows, self.index.is_full());
+        let found = self.reads.finish(now, rows);
         let Some(Found { lines, missing, now_ms }) = found else { return };
 
         for message in missing {
@@ -323,8 +336,8 @@ impl OpenAlerts {
         }
     }
 
-    /// Drops the alerts that have paged for a day, or whose messages are gone. Then it plans to
-    /// read those that there is space for again.
+    /// Ends the pages of the alerts that have lapsed, and drops those whose messages are gone. Then
+    /// it plans to read those that there is space for again.
     pub(super) fn expire(&mut self, state: &ReplicatedState, now: Time, now_ms: u64) {
         let ended = self.open.iter().filter(|(message, alert)| {
             has_lapsed(alert.content.fired_ms, now_ms)

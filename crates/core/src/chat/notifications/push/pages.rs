@@ -83,7 +83,7 @@ struct Turn {
 /// A server's state for sending pages.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Pages {
-    /// When to check next who is owed a page. `None` while no alert is open.
+    /// When to check next who is owed a page. `None` while no alert is open or lapsed.
     check_at: Option<Time>,
     /// Nothing is checked before this time.
     starts_at: Time,

@@ -28,7 +28,7 @@ pub struct PagingHealth {
     /// Whether a paging webhook or an open alert reaches nobody, or nobody has got a page for an
     /// alert in time.
     pub reaches_nobody: bool,
-    /// Whether an alert has been open for over 30 minutes.
+    /// Whether an alert has been open for over 30 minutes, even if its pages have ended.
     pub has_unacknowledged: bool,
     /// Whether a paging webhook refuses alerts, or has lost its group.
     pub has_broken_webhook: bool,
@@ -74,14 +74,14 @@ pub(crate) fn health(chat: &Chat, now_ms: u64) -> PagingHealth {
     }
 
     // Open alerts are checked separately, because they go on paging after their webhook is revoked.
-    for (source, alerts) in chat.pushes.open_alerts.by_webhook() {
+    for source in chat.pushes.open_alerts.by_webhook().into_keys() {
         let team = OnCallTeam::of(chat, now_ms, source.room, source.webhook, source.group);
         health.reaches_nobody |=
             team.reaches_nobody() || chat.pushes.has_undelivered_alert(source.webhook);
-        health.has_unacknowledged |= alerts
-            .iter()
-            .any(|alert| now_ms.saturating_sub(alert.content.fired_ms) >= UNACKNOWLEDGED_MAX_MS);
     }
+
+    let fired_by_ms = now_ms.saturating_sub(UNACKNOWLEDGED_MAX_MS);
+    health.has_unacknowledged = chat.pushes.open_alerts.has_overdue(fired_by_ms);
     health
 }
 

@@ -3,6 +3,7 @@
 
 mod budgets;
 mod keyed;
+mod lapsed;
 mod losses;
 mod several_servers;
 

@@ -26,8 +26,10 @@ const fn message_of((room, account): Webhook, mid: Mid) -> Identity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Tier {
     Resolved,
-    /// The alert is firing, but no longer pages.
+    /// The alert is firing, but needs no acknowledgement.
     Silent,
+    /// The alert no longer pages, but still needs an acknowledgement.
+    Lapsed,
     /// The oldest entry of this tier is evicted last, because the fallback's delay and the check
     /// for unacknowledged alerts are timed from it.
     Open,

@@ -1,7 +1,7 @@
 //! The *index*: a small record of each recent alert message, in any state.
 //!
-//! It finds an alert's messages by their fingerprint, and it knows the open alerts for whose full
-//! entries there is no space.
+//! It finds an alert's messages by their fingerprint. It also knows the lapsed alerts, and the open
+//! ones for whose full entries there is no space.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,6 +18,8 @@ use crate::wire::session::Line;
 
 /// The most messages in the index.
 const INDEX_MAX: usize = 32_768;
+/// How far back a full read fills the index, and so for how long a lapsed alert counts.
+pub(super) const INDEXED_AGE_MAX_MS: u64 = 30 * 24 * 3_600_000;
 /// The most resolved messages of one alert in the index. An alert that flaps leaves many.
 const RESOLVED_PER_ALERT_MAX: usize = 4;
 
@@ -34,7 +36,9 @@ pub(super) fn tier_of(fingerprint: u64, usual: Tier) -> Tier {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Status {
     Open,
-    /// The alert is firing, but it was acknowledged or has lapsed.
+    /// The alert is firing and unacknowledged, but its pages have ended.
+    Lapsed,
+    /// The alert is firing, but it was acknowledged or is older than [`INDEXED_AGE_MAX_MS`].
     Silent,
     /// The alert was resolved at this Unix millisecond, by the sender's clock.
     Resolved(u64),
@@ -60,12 +64,12 @@ impl Record {
         let content = details.extensions.alert()?;
         let annotations = details.annotations.unwrap_or_default();
 
-        let is_open = content.state(&annotations.reactions) == State::Firing
-            && !has_lapsed(content.fired_ms, now_ms);
+        let is_acknowledged = content.state(&annotations.reactions) == State::Acknowledged;
         let status = match content.report.resolved_ms {
             Some(resolved_ms) => Status::Resolved(resolved_ms),
-            None if is_open => Status::Open,
-            None => Status::Silent,
+            None if is_acknowledged => Status::Silent,
+            None if has_lapsed(content.fired_ms, now_ms) => Status::Lapsed,
+            None => Status::Open,
         };
 
         let key = line.key();
@@ -84,6 +88,31 @@ impl Record {
         matches!(self.status, Status::Open)
     }
 
+    const fn is_unacknowledged(&self) -> bool {
+        matches!(self.status, Status::Open | Status::Lapsed)
+    }
+
+    /// Whether this message of an alert makes it needless to acknowledge an `earlier` one.
+    const fn settles(&self, earlier: &Self) -> bool {
+        let is_settled = match self.status {
+            Status::Open | Status::Lapsed => false,
+            Status::Silent => true,
+            // A resolution that arrives late may be about a previous outage.
+            Status::Resolved(resolved_ms) => resolved_ms >= earlier.fired_ms,
+        };
+        is_settled && self.fired_ms > earlier.fired_ms
+    }
+
+    /// The status that this message has reached by its age alone, if that is a new one.
+    const fn aged_status(&self, now_ms: u64) -> Option<Status> {
+        let is_too_old = now_ms.saturating_sub(self.fired_ms) >= INDEXED_AGE_MAX_MS;
+        match self.status {
+            Status::Open | Status::Lapsed if is_too_old => Some(Status::Silent),
+            Status::Open if has_lapsed(self.fired_ms, now_ms) => Some(Status::Lapsed),
+            _ => None,
+        }
+    }
+
     const fn is_resolved(&self) -> bool {
         matches!(self.status, Status::Resolved(_))
     }
@@ -97,6 +126,7 @@ impl Ranked for Record {
     fn rank(&self) -> Rank {
         let usual = match self.status {
             Status::Open => Tier::Open,
+            Status::Lapsed => Tier::Lapsed,
             Status::Silent => Tier::Silent,
             Status::Resolved(_) => Tier::Resolved,
         };
@@ -121,15 +151,11 @@ pub(super) struct Index {
     records: FairMap<Record, INDEX_MAX>,
     /// The same messages by their alert, each with its room.
     by_group: BTreeMap<(Group, Mid), RoomId>,
-    /// The webhooks that have had an open alert evicted, so that only a full read can find it.
+    /// The webhooks that have had an unacknowledged alert evicted, which only a full read can find.
     incomplete: BTreeSet<Webhook>,
 }
 
 impl Index {
-    pub(super) const fn is_full(&self) -> bool {
-        self.records.is_full()
-    }
-
     pub(super) fn contains(&self, message: Identity) -> bool {
         self.records.contains(message)
     }
@@ -138,7 +164,7 @@ impl Index {
         self.records.get(message).is_some_and(Record::is_resolved)
     }
 
-    fn members(&self, group: Group) -> impl Iterator<Item = Identity> {
+    fn members(&self, group: Group) -> impl DoubleEndedIterator<Item = Identity> {
         let members = self.by_group.range((group, Mid::new(0))..=(group, Mid::new(u128::MAX)));
         members.map(|((group, mid), room)| Identity {
             room: *room,
@@ -169,6 +195,35 @@ impl Index {
         self.records.ranked_from(webhook, Tier::Open).filter(|(_, record)| record.is_open())
     }
 
+    /// A webhook's lapsed alerts and then its open ones, each oldest first. The protected ones
+    /// follow the others.
+    pub(super) fn unacknowledged_of(
+        &self,
+        webhook: Webhook,
+    ) -> impl DoubleEndedIterator<Item = (Identity, &Record)> {
+        let ranked = self.records.ranked_from(webhook, Tier::Lapsed);
+        ranked.filter(|(_, record)| record.is_unacknowledged())
+    }
+
+    /// Whether a webhook has an alert that fired by `fired_by_ms` and still needs an
+    /// acknowledgement.
+    pub(super) fn has_overdue(&self, webhook: Webhook, fired_by_ms: u64) -> bool {
+        // An alert's newest message is the least likely to be settled, so the search starts there.
+        self.unacknowledged_of(webhook).rev().any(|(message, record)| {
+            record.fired_ms <= fired_by_ms
+                && (record.is_open() || !self.is_settled(message.account, record))
+        })
+    }
+
+    /// Whether a newer message of the same alert was acknowledged or resolved. One that is itself
+    /// unacknowledged doesn't count, or `health` would pass whenever the daily message is new.
+    fn is_settled(&self, webhook: AccountId, record: &Record) -> bool {
+        let firing = record.group(webhook);
+        let resolved = Group { is_resolved: true, ..firing };
+        let others = self.members(resolved).chain(self.members(firing).rev());
+        others.filter_map(|other| self.records.get(other)).any(|other| other.settles(record))
+    }
+
     /// Adds or replaces the record of a message.
     pub(super) fn insert(&mut self, message: Identity, mut record: Record) {
         if let Some(old) = self.remove(message) {
@@ -179,7 +234,7 @@ impl Index {
         self.by_group.insert((group, message.mid), message.room);
         if let Some((evicted, lost)) = self.records.insert(message, record) {
             self.by_group.remove(&(lost.group(evicted.account), evicted.mid));
-            if lost.is_open() {
+            if lost.is_unacknowledged() {
                 self.incomplete.insert(webhook_of(evicted));
             }
         }
@@ -200,9 +255,9 @@ impl Index {
         Some(record)
     }
 
-    /// Records that an open alert no longer pages.
+    /// Records that an alert was acknowledged.
     pub(super) fn silence(&mut self, message: Identity) {
-        if let Some(record) = self.records.get(message).copied().filter(Record::is_open) {
+        if let Some(record) = self.records.get(message).copied().filter(Record::is_unacknowledged) {
             self.insert(message, Record { status: Status::Silent, ..record });
         }
     }
@@ -251,7 +306,7 @@ impl Index {
         Some(resolved_ms)
     }
 
-    /// The webhooks that may have open alerts which the index lacks.
+    /// The webhooks that may have unacknowledged alerts which the index lacks.
     pub(super) fn incomplete(&self) -> impl Iterator<Item = Webhook> {
         self.incomplete.iter().copied()
     }
@@ -260,7 +315,7 @@ impl Index {
     pub(super) fn can_take_more(&self) -> bool {
         self.incomplete().any(|webhook| {
             let half = self.records.share_of(webhook) / 2;
-            self.open_of(webhook).nth(half).is_none()
+            self.unacknowledged_of(webhook).nth(half).is_none()
         })
     }
 
@@ -269,10 +324,10 @@ impl Index {
         self.incomplete.clear();
     }
 
-    /// Silences the alerts that have lapsed, and drops the messages that are gone.
+    /// Updates the alerts that have lapsed or become too old, and drops the messages that are gone.
     pub(super) fn expire(&mut self, state: &ReplicatedState, now_ms: u64) {
         let mut gone = Vec::new();
-        let mut lapsed = Vec::new();
+        let mut aged = Vec::new();
         for webhook @ (room, account) in self.records.webhooks() {
             let is_erased = state.is_account_erased(account);
             let cutoff_ms = state.cutoff_ms(room);
@@ -281,20 +336,23 @@ impl Index {
                 by_id.take_while(|message| is_erased || is_before_cutoff(message.mid, cutoff_ms)),
             );
 
-            for tier in [Tier::Open, Tier::Protected] {
-                let oldest_first = self.records.ranked_from(webhook, tier);
-                let old =
-                    oldest_first.take_while(|(_, record)| has_lapsed(record.fired_ms, now_ms));
-                lapsed
-                    .extend(old.filter(|(_, record)| record.is_open()).map(|(message, _)| message));
+            // Each tier is ordered by age, but the protected one mixes all statuses.
+            for tier in [Tier::Lapsed, Tier::Open, Tier::Protected] {
+                for (message, record) in self.records.ranked_from(webhook, tier) {
+                    if let Some(status) = record.aged_status(now_ms) {
+                        aged.push((message, Record { status, ..*record }));
+                    } else if tier != Tier::Protected {
+                        break;
+                    }
+                }
             }
         }
 
+        for (message, record) in aged {
+            self.insert(message, record);
+        }
         for message in gone {
             self.remove(message);
-        }
-        for message in lapsed {
-            self.silence(message);
         }
     }
 
@@ -372,6 +430,37 @@ mod tests {
             let taken = index.take_resolution(message(1), 4999, SKEW_MS, |other| other != unread);
             assert_eq!(taken, None);
         }
+    }
+
+    #[test]
+    fn lapsed_alert_is_overdue_unless_a_newer_message_settles_it() {
+        for (other, is_overdue) in [
+            (record(Status::Silent, 20_000), false),
+            (record(Status::Resolved(15_000), 20_000), false),
+            (record(Status::Open, 20_000), true),
+            (record(Status::Silent, 5000), true),
+            (record(Status::Resolved(5000), 20_000), true),
+            (Record { fingerprint: FINGERPRINT + 1, ..record(Status::Silent, 20_000) }, true),
+        ] {
+            let mut index = Index::default();
+            index.insert(message(1), record(Status::Lapsed, 10_000));
+            index.insert(message(2), other);
+            assert_eq!(index.has_overdue(WEBHOOK, 10_000), is_overdue, "{other:?}");
+        }
+    }
+
+    #[test]
+    fn lapsed_alerts_beyond_the_index_are_read_once_the_others_are_acknowledged() {
+        let count = u64::try_from(INDEX_MAX).unwrap() + 1;
+        let mut index = Index::default();
+        for number in 0..count {
+            index.insert(message(number), record(Status::Lapsed, number));
+        }
+        assert_eq!(index.incomplete().collect::<Vec<_>>(), [WEBHOOK]);
+        assert!(!index.can_take_more());
+
+        (0..count).for_each(|number| index.silence(message(number)));
+        assert!(index.can_take_more());
     }
 
     #[test]

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::fair_map::{FairMap, Rank, Ranked, Tier};
+use super::index::INDEXED_AGE_MAX_MS;
 use crate::chat::sessions::request::disk_reads::PendingReads;
 use crate::io::Output;
 use crate::node::Node;
@@ -27,8 +28,6 @@ const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The greatest age of an open alert's message. An alert can fire again up to a day after it was
 /// posted, and then pages for another day.
 const OPEN_AGE_MAX_MS: u64 = 2 * PAGES_FOR_MS;
-/// How far a full read goes back while the index has space.
-const INDEXED_AGE_MAX_MS: u64 = 30 * 24 * 3_600_000;
 
 /// Why a message must be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -114,6 +113,11 @@ impl Reads {
         self.planned.max(self.running.and_then(|running| running.purpose))
     }
 
+    /// Whether a full read may still find alerts, if only lapsed ones.
+    pub(super) const fn has_full_read(&self) -> bool {
+        self.planned.is_some() || self.running.is_some()
+    }
+
     pub(super) fn is_unread(&self, message: Identity) -> bool {
         self.changed.contains(message)
             || self.reading.as_ref().is_some_and(|reading| reading.messages.contains_key(&message))
@@ -175,12 +179,12 @@ impl Reads {
     }
 
     /// Ends the read in progress, and plans the next. Returns `None` if the read has failed.
-    pub(super) fn finish(&mut self, now: Time, rows: Rows, is_index_full: bool) -> Option<Found> {
+    pub(super) fn finish(&mut self, now: Time, rows: Rows) -> Option<Found> {
         let Reading { now_ms, mut messages, .. } = self.reading.take()?;
         let lines = match rows {
             Rows::Page(lines, _) => lines,
             Rows::Alerts(lines, next) => {
-                self.advance_full_read(next, now_ms, is_index_full);
+                self.advance_full_read(next, now_ms);
                 lines
             }
             _ => {
@@ -193,7 +197,7 @@ impl Reads {
             }
         };
 
-        if !self.changed.is_empty() || self.running.is_some() || self.planned.is_some() {
+        if !self.changed.is_empty() || self.has_full_read() {
             self.read_at.get_or_insert(now);
         }
 
@@ -205,14 +209,12 @@ impl Reads {
     }
 
     /// Moves the full read on to its `next` page, or ends it.
-    fn advance_full_read(&mut self, next: Option<Key>, now_ms: u64, is_index_full: bool) {
+    fn advance_full_read(&mut self, next: Option<Key>, now_ms: u64) {
         let purpose = self.running.take().and_then(|running| running.purpose);
         let Some(before) = next else { return };
 
         let may_find_open = now_ms.saturating_sub(before.hlc.ms()) <= OPEN_AGE_MAX_MS;
-        if may_find_open || !is_index_full {
-            self.running = Some(FullRead { purpose: purpose.filter(|_| may_find_open), before });
-        }
+        self.running = Some(FullRead { purpose: purpose.filter(|_| may_find_open), before });
     }
 
     pub(super) fn assert_invariants(&self) {
@@ -248,17 +250,16 @@ mod tests {
     }
 
     #[test]
-    fn full_read_passes_the_open_alerts_only_while_the_index_has_space() {
-        for (age_ms, is_index_full, goes_on, unfinished) in [
-            (OPEN_AGE_MAX_MS, true, true, Some(Purpose::Load)),
-            (OPEN_AGE_MAX_MS + 1, false, true, None),
-            (OPEN_AGE_MAX_MS + 1, true, false, None),
-        ] {
+    fn full_read_goes_on_after_the_open_alerts() {
+        for (age_ms, unfinished) in
+            [(OPEN_AGE_MAX_MS, Some(Purpose::Load)), (OPEN_AGE_MAX_MS + 1, None)]
+        {
             let running = Some(FullRead { purpose: Some(Purpose::Load), before: Key::MAX });
             let mut reads = Reads { running, ..Reads::default() };
             let next = Key { hlc: Hlc::at_ms(NOW_MS - age_ms), ..Key::MIN };
-            reads.advance_full_read(Some(next), NOW_MS, is_index_full);
-            assert_eq!((reads.running.is_some(), reads.unfinished()), (goes_on, unfinished));
+            reads.advance_full_read(Some(next), NOW_MS);
+            assert!(reads.has_full_read());
+            assert_eq!(reads.unfinished(), unfinished);
         }
     }
 }
