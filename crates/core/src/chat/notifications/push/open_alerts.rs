@@ -144,6 +144,13 @@ impl OpenAlerts {
         self.index.unacknowledged_of((room, webhook)).count()
     }
 
+    /// The number of a source's open alerts that have been firing for at least `age_ms`, including
+    /// those that are left out.
+    pub(super) fn count_open(&self, source: Source<'_>, now_ms: u64, age_ms: u64) -> usize {
+        let open = self.index.open_of((source.room, source.webhook));
+        open.filter(|(_, record)| now_ms.saturating_sub(record.fired_ms) >= age_ms).count()
+    }
+
     /// Whether an alert that fired by `fired_by_ms` still needs an acknowledgement. A lapsed one
     /// needs none once a newer message of the same alert is acknowledged or resolved.
     pub(crate) fn has_overdue(&self, fired_by_ms: u64) -> bool {

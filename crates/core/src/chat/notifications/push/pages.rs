@@ -123,7 +123,7 @@ struct LogAlerts {
 
 /// A summary of the open alerts of one webhook that a page would stand for.
 struct Summary<'a> {
-    /// The number of alerts.
+    /// The number of alerts, including those that only the index has.
     count: usize,
     /// The alert that began to fire last. The page shows this one.
     newest: &'a OpenAlert,
@@ -134,7 +134,8 @@ struct Summary<'a> {
 
 impl<'a> Summary<'a> {
     /// Summarises the alerts that have been firing for at least `delay_ms`, if there are any.
-    fn of(alerts: &[&'a OpenAlert], now_ms: u64, delay_ms: u64) -> Option<Self> {
+    /// `count` is their number, which `alerts` can't tell in a storm.
+    fn of(alerts: &[&'a OpenAlert], count: usize, now_ms: u64, delay_ms: u64) -> Option<Self> {
         let is_old_enough =
             |alert: &&OpenAlert| now_ms.saturating_sub(alert.content.fired_ms) >= delay_ms;
         let included = || alerts.iter().copied().filter(is_old_enough);
@@ -150,7 +151,7 @@ impl<'a> Summary<'a> {
             log.fired_ms = log.fired_ms.max(fired_ms);
             log.round_ms = log.round_ms.max(round_ms);
         }
-        Some(Self { count: included().count(), newest, logs })
+        Some(Self { count, newest, logs })
     }
 
     /// Whether a target is owed a page now, given the notices of earlier ones.
@@ -302,7 +303,7 @@ impl Check<'_> {
     fn check_webhook(&mut self, source: Source<'_>, alerts: &[&OpenAlert]) {
         let team = OnCallTeam::in_context(self.context, self.pushes, self.now_ms, source);
         // The group itself is paged without delay.
-        if let Some(summary) = Summary::of(alerts, self.now_ms, 0) {
+        if let Some(summary) = self.summarise(source, alerts, 0) {
             for member in &team.members {
                 self.check_member(*member, source, &summary);
             }
@@ -312,7 +313,7 @@ impl Check<'_> {
         // If nobody in the group can be reached, the fallback is paged at once.
         let fallback_waits = team.reaches_members() || bug!(FallbackAlwaysWaits);
         let delay_ms = if fallback_waits { u64::from(fallback.after_minutes) * 60_000 } else { 0 };
-        let Some(summary) = Summary::of(alerts, self.now_ms, delay_ms) else { return };
+        let Some(summary) = self.summarise(source, alerts, delay_ms) else { return };
         for member in &team.fallback_members {
             let is_checked_already =
                 team.members.iter().any(|other| other.account == member.account);
@@ -320,6 +321,17 @@ impl Check<'_> {
                 self.check_member(*member, source, &summary);
             }
         }
+    }
+
+    /// Summarises a webhook's alerts that have been firing for at least `delay_ms`.
+    fn summarise<'a>(
+        &self,
+        source: Source<'_>,
+        alerts: &[&'a OpenAlert],
+        delay_ms: u64,
+    ) -> Option<Summary<'a>> {
+        let count = self.pushes.open_alerts.count_open(source, self.now_ms, delay_ms);
+        Summary::of(alerts, count, self.now_ms, delay_ms)
     }
 
     /// Checks which of a member's subscriptions and sessions are owed a page.

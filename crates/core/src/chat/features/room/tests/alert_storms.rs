@@ -203,6 +203,19 @@ fn all_alerts_of_a_storm_are_counted_and_acknowledged() {
 }
 
 #[test]
+fn page_counts_the_alerts_that_are_left_out() {
+    let mut setup = Setup::new();
+    setup.storm();
+    let phone = Subscription::new("https://push.example/2".into(), vec![4; 65], vec![0; 16]);
+    assert_eq!(submit(&mut setup.world, setup.ann, &SubscribePush::new(phone)), "done");
+    setup.world.pass_ms(3000);
+
+    let page = setup.world.replica.poll_push().expect("Ann is paged");
+    let expected = format!("{} alerts are firing.", setup.open_on_disk());
+    assert!(page.text.starts_with(&expected), "{}", page.text);
+}
+
+#[test]
 fn count_of_acknowledged_alerts_includes_what_has_just_changed() {
     let mut setup = Setup::new();
     setup.report(setup.ops_secret.clone(), 0..1, None);

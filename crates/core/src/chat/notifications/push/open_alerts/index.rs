@@ -50,7 +50,7 @@ pub(super) struct Record {
     pub(super) key: Key,
     fingerprint: u64,
     status: Status,
-    fired_ms: u64,
+    pub(super) fired_ms: u64,
     /// When a server last wrote the alert's state, in Unix milliseconds.
     written_ms: u64,
     /// Whether [`Index::take_resolution`] has returned a resolution for this state of the alert.
