@@ -108,6 +108,8 @@ impl Paging {
 
         let NtfyStatus { host, has_ended, .. } = &self.state.ntfy;
         let (kind, text) = match delivery.failure {
+            // The server also says this to a user who has no topic.
+            Some(NtfyFailure::TurnedOff) if host.is_none() => return,
             Some(failure) => (EntryKind::Error, describe_failure(failure)),
             // The failures have only ended because the subscription has.
             None if host.is_none() || *has_ended => return,
@@ -198,6 +200,10 @@ fn describe_failure(failure: NtfyFailure) -> String {
         NtfyFailure::Refused => tr!(
             "view-ntfy-refused",
             "ntfy refuses your pages. Run “chatty paging ntfy” with a valid topic and access token, and then “chatty paging test”."
+        ),
+        NtfyFailure::TurnedOff => tr!(
+            "view-ntfy-turned-off",
+            "Your pages don't go to ntfy, because the operator has turned off push notifications."
         ),
         _ => tr!(
             "view-ntfy-unreachable",

@@ -4,6 +4,7 @@ view-all-users =
     { $list }
 view-you-are-owner = Dieser Chat gehört jetzt dir. Lade andere ein, um loszulegen.
 view-ntfy-refused = ntfy lehnt deine Alarme ab. Führe „chatty paging ntfy“ mit einem gültigen Thema und Zugriffstoken aus und danach „chatty paging test“.
+view-ntfy-turned-off = Deine Alarme gehen nicht an ntfy, weil der Betreiber Push-Benachrichtigungen deaktiviert hat.
 view-ntfy-unreachable = Deine Alarme kommen nicht bei ntfy an. Führe „chatty paging test“ aus und sag dem Betreiber Bescheid, wenn das fehlschlägt.
 view-ntfy-working = Deine Alarme gehen wieder an ntfy.
 view-link-needs-number = Gib die Anzahl der Personen an, z. B. /link 4

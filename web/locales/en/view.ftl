@@ -9,6 +9,7 @@ view-all-users =
     { $list }
 view-you-are-owner = You now own this chat. Invite people to get started.
 view-ntfy-refused = ntfy refuses your pages. Run “chatty paging ntfy” with a valid topic and access token, and then “chatty paging test”.
+view-ntfy-turned-off = Your pages don't go to ntfy, because the operator has turned off push notifications.
 view-ntfy-unreachable = Your pages don't get through to ntfy. Run “chatty paging test”, and tell the operator if that fails.
 view-ntfy-working = Your pages go to ntfy again.
 view-link-needs-number = Enter a number of people, for example /link 4

@@ -12,8 +12,10 @@ type Attempt = "save" | "test" | "remove";
 
 /** Why the user's phone gets no pages, or `null` if nothing is known to be wrong. */
 function describeProblem({ ntfy, ntfy_failure: failure }: PagingState): string | null {
+  if (ntfy.host === null) return null;
+  if (failure === "turned_off") return t("ntfy-turned-off");
   if (ntfy.has_ended) return t("ntfy-ended");
-  if (ntfy.host === null || failure === null) return null;
+  if (failure === null) return null;
   return failure === "refused" ? t("ntfy-failing-refused") : t("ntfy-failing-unreachable");
 }
 
@@ -23,7 +25,7 @@ export function NtfySettings({ paging }: { paging: PagingState }): ComponentChil
   const [url, setUrl] = useState("");
   const [token, setToken] = useState("");
   const [showsText, setShowsText] = useState(paging.ntfy.shows_text);
-  const [isOpen, setOpen] = useState(hasEnded);
+  const [isOpen, setOpen] = useState(hasEnded && paging.ntfy_failure !== "turned_off");
   const [attempt, setAttempt] = useState<Attempt | null>(null);
   const status = attempt === null ? "idle" : paging.status;
   const isSaved = attempt === "save" && status === "done";
@@ -94,11 +96,14 @@ export function NtfyBanner({ paging }: { paging: PagingState }): ComponentChildr
   const { openDialog } = useNavigation();
   const problem = describeProblem(paging);
   if (problem === null) return null;
+
+  // While push is turned off, the server would refuse a new topic.
+  const needsNewTopic = paging.ntfy.has_ended && paging.ntfy_failure !== "turned_off";
   return (
     <div class="banner warning" role="status">
       <p>{problem}</p>
       <button class="secondary" onClick={() => openDialog({ kind: "notifications" })}>
-        {paging.ntfy.has_ended ? t("ntfy-set-up") : t("ntfy-check")}
+        {needsNewTopic ? t("ntfy-set-up") : t("ntfy-check")}
       </button>
     </div>
   );

@@ -35,6 +35,15 @@ test("the banner of a page from another room ends with the last of its alerts", 
   expect(await page.getByText("Firing: disk").count()).toBe(0);
 });
 
+test("the banner says that push is turned off, and does not offer to set up ntfy", async () => {
+  const page = await chatty.open("/?scene=owner");
+  const ntfy = { host: "ntfy.example", shows_text: false, has_ended: true };
+  await update(page, { paging: { ntfy, ntfy_failure: "turned_off" } });
+
+  await page.getByText("the operator has turned off push notifications").waitFor();
+  expect(await button(page, "Set up ntfy").count()).toBe(0);
+});
+
 test.each(["Suspend", "Delete account"])("%s warns that paging depends on the user", async (action) => {
   const page = await chatty.open("/?scene=owner");
   await update(page, { user_groups: { names: [["crew", 1]] } });

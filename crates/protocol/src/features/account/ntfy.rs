@@ -54,16 +54,17 @@ pub struct NtfyStatus {
 }
 
 /// Says whether pages get through to the account's ntfy subscription. It follows each `NtfyStatus`
-/// (157), and precedes `PagingStatus` (156) if the account has ever had a subscription.
+/// (157), and precedes `PagingStatus` (156) if the account has ever had a subscription, or if push
+/// notifications are turned off.
 #[update(171)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct NtfyDelivery {
-    /// Why they don't. `None` if nothing is known to be wrong, or there is no active subscription.
+    /// Why they don't. `None` if nothing is known to be wrong, or the subscription has ended.
     pub failure: Option<NtfyFailure>,
 }
 
-/// Why a subscription doesn't count as a way to reach its user, until a page or a test gets through.
+/// Why a subscription doesn't count as a way to reach its user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "ts", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
@@ -73,4 +74,6 @@ pub enum NtfyFailure {
     Refused,
     /// Two attempts in a row have failed for another reason.
     Unreachable,
+    /// The operator has turned off push notifications, which include the pages to ntfy.
+    TurnedOff,
 }

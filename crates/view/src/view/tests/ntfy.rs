@@ -29,6 +29,20 @@ fn failure_and_its_end_are_each_noted_once() {
 }
 
 #[test]
+fn only_a_user_with_a_topic_is_told_that_push_is_turned_off() {
+    for (host, count) in [(Some("ntfy.example".to_owned()), 1), (None, 0)] {
+        let mut front_end = subscribed();
+        let has_ended = host.is_some();
+        front_end.item(NtfyStatus::new(host, false, has_ended).to_item());
+        front_end.item(NtfyDelivery::new(Some(NtfyFailure::TurnedOff)).to_item());
+
+        let notes = notes_about_ntfy(&front_end);
+        assert_eq!(notes.len(), count, "{notes:?}");
+        assert!(notes.iter().all(|note| note.contains("turned off")), "{notes:?}");
+    }
+}
+
+#[test]
 fn front_end_with_a_banner_gets_the_failure_without_a_note() {
     let mut front_end = subscribed();
     front_end.view = front_end.view.clone().with_paging_banner();

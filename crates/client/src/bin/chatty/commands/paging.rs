@@ -26,6 +26,10 @@ use crate::commands::password_input::PasswordSource;
 use crate::commands::run::{CommandContext, require_room};
 use crate::output::printer;
 
+/// Why no page reaches any phone, and who can change that.
+const PUSH_IS_OFF: &str = "push notifications are turned off in this chat. The operator can turn \
+                           them on with `chatty-server config set push.enabled yes`.";
+
 #[derive(Debug, Subcommand)]
 pub enum PagingCommand {
     /// Show who each paging webhook would reach now, and its open alerts.
@@ -127,6 +131,7 @@ async fn status(context: &CommandContext) -> Result<(), Trouble> {
 
     // Without a host, the user has no subscription.
     let NtfyStatus { host: Some(host), shows_text, has_ended, .. } = &status.ntfy else {
+        warn_if_push_is_off(chat, &status.webhooks).await;
         return Ok(());
     };
 
@@ -135,7 +140,9 @@ async fn status(context: &CommandContext) -> Result<(), Trouble> {
         "type": "ntfy", "host": host, "text": shows_text, "ended": has_ended, "failure": failure,
     });
     context.out.print(&object, |_| {
-        let text = if *has_ended {
+        let text = if failure == Some(NtfyFailure::TurnedOff) {
+            format!("Your pages don't go to {host}: {PUSH_IS_OFF}")
+        } else if *has_ended {
             format!(
                 "Your pages no longer go to {host}: the login that set that up has ended, or the \
                  operator has removed it from push.extra_hosts. Run `chatty paging ntfy` again."
@@ -195,7 +202,7 @@ fn describe_member(member: &OnCall) -> String {
         Reach::Silenced => "unreachable: has silenced it",
         Reach::NotInRoom => "unreachable: not in the room, not active, or not a person",
         Reach::NtfyEnded => {
-            "unreachable: their ntfy topic has ended with its login, or is no longer allowed"
+            "unreachable: their ntfy topic has ended with its login or is no longer allowed, or push notifications are turned off"
         }
         _ => "unreachable: no ntfy topic, notifications, web app or terminal",
     };
@@ -282,6 +289,17 @@ async fn webhooks_in(chat: &Chat, room: Option<&str>) -> Vec<PagingWebhook> {
 
 fn warn(text: &str) {
     printer::note(&one_line(&format!("Warning: {text}")));
+}
+
+/// Warns if someone on call can't be reached, and push notifications are turned off.
+async fn warn_if_push_is_off(chat: &Chat, webhooks: &[PagingWebhook]) {
+    let mut on_call =
+        webhooks.iter().flat_map(|webhook| webhook.members.iter().chain(&webhook.fallback_members));
+    let lacks_phone =
+        on_call.any(|member| matches!(member.reach, Reach::NtfyEnded | Reach::Nothing));
+    if lacks_phone && matches!(chat.ntfy_failure().await, Ok(Some(NtfyFailure::TurnedOff))) {
+        warn(&format!("no page reaches a phone, because {PUSH_IS_OFF}"));
+    }
 }
 
 /// Warns of each paging webhook that `nick` has created. Call this before they lose the right to

@@ -80,7 +80,13 @@ pub(crate) fn delivery(
     }
 
     let destination = active_subscription(state, pushes, account);
-    Some(NtfyDelivery::new(destination.and_then(|destination| pushes.failure(&destination))))
+    let failure = destination.and_then(|destination| pushes.failure(&destination));
+    Some(delivery_if_turned_off(pushes).unwrap_or_else(|| NtfyDelivery::new(failure)))
+}
+
+/// If push notifications are turned off, the update that says so. It holds for every user.
+pub(crate) fn delivery_if_turned_off(pushes: &Pushes) -> Option<NtfyDelivery> {
+    pushes.settings.is_none().then(|| NtfyDelivery::new(Some(NtfyFailure::TurnedOff)))
 }
 
 /// What a user is shown about their subscription, or `None` if they have never had one.
@@ -178,6 +184,10 @@ impl FeatureHandler for TestPage {
     const COST: u64 = 5 * cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if context.pushes().settings.is_none() {
+            return Err(turned_off());
+        }
+
         let reason = text!("ntfy-not-set-up", "you have no working ntfy topic; set one up first");
         let destination = active_subscription(context.state(), context.pushes(), context.account())
             .ok_or((ErrorReason::Unknown, reason))?;

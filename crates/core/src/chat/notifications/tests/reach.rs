@@ -301,6 +301,22 @@ fn idle_tab_does_not_hide_a_subscription_that_has_ended() {
 }
 
 #[test]
+fn users_with_and_without_a_topic_are_told_that_push_is_turned_off() {
+    let mut team = Team::new();
+    for replica in team.cluster.servers.replicas.iter_mut().flatten() {
+        replica.disable_push();
+    }
+
+    let turned_off = NtfyDelivery::new(Some(NtfyFailure::TurnedOff));
+    for user in [&team.bob, &team.owner] {
+        team.cluster.succeeds(user, &GetPaging::default());
+        assert_eq!(team.cluster.update::<NtfyDelivery>(), turned_off);
+    }
+    let refusal = team.cluster.submit(&team.bob, &TestPage::default());
+    assert!(refusal.contains("turned off"), "{refusal}");
+}
+
+#[test]
 fn page_to_someone_with_only_a_tab_counts_as_delivered_on_all_servers() {
     let mut team = Team::new();
     team.cluster.succeeds(&team.bob, &SetNtfy::new(None));

@@ -200,7 +200,10 @@ impl FeatureHandler for GetPaging {
             }
         }
 
-        if let Some(delivery) = ntfy::delivery(state, context.pushes(), context.account()) {
+        // A requester without a topic must also learn why nobody's phone can be reached.
+        let delivery = ntfy::delivery(state, context.pushes(), context.account())
+            .or_else(|| ntfy::delivery_if_turned_off(context.pushes()));
+        if let Some(delivery) = delivery {
             context.answer(delivery.to_item());
         }
         context.respond::<Self>(&status);
