@@ -79,6 +79,7 @@ urgent-tag = Dringend
 urgent-by-you = dir
 urgent-for-you = dich
 urgent-acknowledge = Bestätigen
+urgent-unsent = Deine Bestätigung ist noch nicht gesendet.
 urgent-partly-acknowledged = Bestätigt von { $done } · wartet auf { $waiting }
 urgent-acknowledged = Bestätigt von { $done }
 urgent-waiting = Wartet auf { $waiting }

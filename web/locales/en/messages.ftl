@@ -92,6 +92,7 @@ urgent-by-you = you
 # In the list after "Waiting for".
 urgent-for-you = you
 urgent-acknowledge = Acknowledge
+urgent-unsent = Your acknowledgement is not sent yet.
 urgent-partly-acknowledged = Acknowledged by { $done } · waiting for { $waiting }
 urgent-acknowledged = Acknowledged by { $done }
 urgent-waiting = Waiting for { $waiting }

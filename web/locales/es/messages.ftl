@@ -81,6 +81,7 @@ urgent-tag = Urgente
 urgent-by-you = ti
 urgent-for-you = tú
 urgent-acknowledge = Confirmar
+urgent-unsent = Tu confirmación aún no se ha enviado.
 urgent-partly-acknowledged = Confirmado por { $done } · sin confirmar: { $waiting }
 urgent-acknowledged = Confirmado por { $done }
 urgent-waiting = Sin confirmar: { $waiting }

@@ -83,6 +83,7 @@ urgent-tag = Urgent
 urgent-by-you = vous
 urgent-for-you = vous
 urgent-acknowledge = Confirmer la lecture
+urgent-unsent = Votre confirmation n’est pas encore envoyée.
 urgent-partly-acknowledged = Lecture confirmée par { $done } · en attente : { $waiting }
 urgent-acknowledged = Lecture confirmée par { $done }
 urgent-waiting = En attente : { $waiting }

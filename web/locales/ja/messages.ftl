@@ -65,6 +65,7 @@ urgent-tag = 緊急
 urgent-by-you = あなた
 urgent-for-you = あなた
 urgent-acknowledge = 確認
+urgent-unsent = 確認はまだ送信されていません。
 urgent-partly-acknowledged = 確認済み：{ $done } · 確認待ち：{ $waiting }
 urgent-acknowledged = 確認済み：{ $done }
 urgent-waiting = 確認待ち：{ $waiting }

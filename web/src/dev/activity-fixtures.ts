@@ -53,6 +53,7 @@ export function addActivity(stub: StubSession): void {
     acknowledged: [author("cook")],
     waiting: ["radio", "bosun"].map(author),
     needs_my_acknowledgement: true,
+    is_acknowledgement_unsent: false,
     missing_sites: [],
   };
   const soup = { ...entry("message", "cook", "Soup at seven.", 50), is_saved: true };

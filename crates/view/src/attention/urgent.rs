@@ -14,7 +14,9 @@ use chatty_protocol::time::{Key, Time};
 use chatty_protocol::types::attention::ACKNOWLEDGEMENT;
 
 use crate::conversations::timeline::RawEntry;
-use crate::model::{Author, Urgency};
+use crate::messages::actions::pending_changes;
+use crate::model::{Author, ConversationId, Urgency};
+use crate::requests::messages::Change;
 use crate::requests::{AttentionRequest, RequestPurpose};
 use crate::session::{NO_CONVERSATION, Session};
 
@@ -152,6 +154,25 @@ impl SiteChecks {
 }
 
 impl RawEntry {
+    /// Whether a reaction by `account` with this emoji acknowledges this entry.
+    pub(crate) fn is_acknowledgement(&self, emoji: &str, account: AccountId) -> bool {
+        emoji == ACKNOWLEDGEMENT && (self.alert.is_some() || self.attention.is_urgent_for(account))
+    }
+
+    /// Whether the user has acknowledged this entry of `conv`, and no server has answered yet.
+    pub(crate) fn has_unsent_acknowledgement(
+        &self,
+        conv: ConversationId,
+        session: &Session,
+    ) -> bool {
+        let Some(message) = self.message() else { return false };
+        let additions = pending_changes(conv, message, session).filter_map(|change| match change {
+            Change::React { emoji, add } if emoji == ACKNOWLEDGEMENT => Some(*add),
+            _ => None,
+        });
+        additions.last() == Some(true)
+    }
+
     fn is_acknowledged_by(&self, account: AccountId) -> bool {
         self.reactions
             .iter()

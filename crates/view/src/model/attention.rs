@@ -202,6 +202,8 @@ pub struct Urgency {
     pub waiting: Vec<Author>,
     /// Whether the user has yet to acknowledge it. Offer [`AttentionAction::Acknowledge`] then.
     pub needs_my_acknowledgement: bool,
+    /// Whether the user has acknowledged it, but no server has confirmed that. Say so instead of offering it again.
+    pub is_acknowledgement_unsent: bool,
     /// For its sender, the sites that don't have it yet.
     // A site is a group of servers at one location. It may be out of reach for a while.
     pub missing_sites: Vec<String>,

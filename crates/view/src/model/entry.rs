@@ -46,7 +46,8 @@ pub struct TimelineEntry {
     pub rich_text: Option<Vec<TextSpan>>,
     /// How far the user's own message has got. It is replicated only once its file is.
     pub delivery: DeliveryState,
-    /// The user's change to it that no server has confirmed. Its text and reactions already include it.
+    /// The user's change to it that no server has confirmed. Its text and reactions already include it,
+    /// unless it is an acknowledgement.
     pub pending: Option<PendingChange>,
     /// Whether it mentions the user or contains one of their highlight words.
     pub mentions_me: bool,

@@ -84,7 +84,11 @@ impl Session {
                 }
                 Change::Delete => annotation = annotation.max(Some(PendingChange::Deletion)),
                 Change::React { emoji, add } => {
-                    self.set_own_reaction(&mut shown.to_mut().reactions, emoji, *add);
+                    // Pages and reminders go on until a server has the acknowledgement, so the
+                    // entry must not look acknowledged before that.
+                    if !entry.is_acknowledgement(emoji, self.me()) {
+                        self.set_own_reaction(&mut shown.to_mut().reactions, emoji, *add);
+                    }
                     annotation = annotation.max(Some(PendingChange::Reaction));
                 }
                 Change::Vote { .. } => vote_or_reminder = Some(PendingChange::Vote),

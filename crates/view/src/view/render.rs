@@ -537,6 +537,10 @@ impl View {
         // "Paging" here means alerts that page people, and not pages of history.
         let conversation = self.conversations.get(&conv);
         self.paging.render_alert(entry, conversation, &self.session, shown);
+        if let Some(urgency) = &mut shown.urgency {
+            urgency.is_acknowledgement_unsent = urgency.needs_my_acknowledgement
+                && entry.has_unsent_acknowledgement(conv, &self.session);
+        }
 
         self.add_mentioned(entry, shown);
         self.polls.render(conv, entry, matcher, shown, &self.session);

@@ -7,6 +7,13 @@ import { usePeople } from "../people/use-people";
 
 export const UrgentTag = () => <small class="tag urgent">{t("urgent-tag")}</small>;
 
+/** Stands in for the button until a server has the acknowledgement. CSS delays it, because that is usually brief. */
+export const UnsentAcknowledgement = () => (
+  <b class="warning unsent-acknowledgement" role="status">
+    {t("urgent-unsent")}
+  </b>
+);
+
 /** Who has acknowledged an urgent message and who hasn't, and the button that does it. */
 export function Acknowledgements({ urgency, acknowledge }: { urgency: Urgency; acknowledge: () => void }) {
   const { acknowledged, waiting, missing_sites: sites } = urgency;
@@ -25,7 +32,8 @@ export function Acknowledgements({ urgency, acknowledge }: { urgency: Urgency; a
   };
   return (
     <div class="acknowledgements" aria-live="off">
-      {urgency.needs_my_acknowledgement && (
+      {urgency.is_acknowledgement_unsent && <UnsentAcknowledgement />}
+      {urgency.needs_my_acknowledgement && !urgency.is_acknowledgement_unsent && (
         <button
           class="primary"
           // A click leaves the focus in the composer. From the keyboard, it moves to the message.

@@ -4,6 +4,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { formatList, t, tx } from "../../i18n";
 import type { Action, AlertCard, Author, TimelineEntry } from "../../types";
 import { Icon, type IconName } from "../components/icon";
+import { UnsentAcknowledgement } from "../messages/urgency";
 import { usePeople } from "../people/use-people";
 import { formatDuration, formatTimeOrDay } from "../util/time-format";
 
@@ -104,14 +105,22 @@ function Footer({ entry, alert, now, tabIndex, act }: Props): ComponentChildren 
       {label}
     </button>
   );
+  const undo = button("link", t("alert-undo"), { toggle_reaction: [entry.id, "✅"] });
+  if (entry.urgency?.is_acknowledgement_unsent)
+    return (
+      <div class="alert-footer">
+        <Paging alert={alert} now={now} />
+        <UnsentAcknowledgement />
+        {undo}
+      </div>
+    );
   if (alert.state === "acknowledged")
     return (
       <div class="alert-footer">
         <p>
           {tx("alert-acknowledged-by", { names: <Names users={acknowledged} you={t("urgent-by-you")} /> })}
         </p>
-        {acknowledged.some((user) => user.is_me) &&
-          button("link", t("alert-undo"), { toggle_reaction: [entry.id, "✅"] })}
+        {acknowledged.some((user) => user.is_me) && undo}
       </div>
     );
   return (

@@ -58,6 +58,7 @@ test("an urgent message shows who it waits for, and where it hasn't arrived", as
     acknowledged: [],
     waiting: [author("cook")],
     needs_my_acknowledgement: false,
+    is_acknowledgement_unsent: false,
     missing_sites: ["ship"],
   };
   await reply(page, "submit", {
@@ -102,6 +103,16 @@ test("each reminder notifies, also in a focused tab, and its banner goes once it
   await page.getByText("Acknowledged by you and cook · waiting for radio").waitFor();
   await focused(message(page, "anchor drags"));
   await banner.waitFor({ state: "detached" });
+});
+
+test("an acknowledgement says that it is not sent, until a server has it", async () => {
+  const page = await chatty.open(SCENE);
+  const id = await idOf(message(page, "anchor drags"));
+  const urgency = { is_acknowledgement_unsent: true };
+  await reply(page, { attention: { acknowledge: id } }, { entries: { [id]: { urgency } } });
+  await button(page, "Acknowledge").click();
+  await page.getByText("Your acknowledgement is not sent yet.").waitFor();
+  expect(await button(page, "Acknowledge").count()).toBe(0);
 });
 
 test("a pause is visible until the user resumes, also on a phone", async () => {

@@ -296,3 +296,34 @@ fn acknowledging_all_continues_after_a_timeout_and_waits_for_the_server() {
     assert_eq!(count_in_timeline(&on_call.team, ANN, "The alerts are acknowledged."), 1);
     assert_eq!(count_in_timeline(&on_call.team, ANN, "in time"), 0);
 }
+
+#[test]
+fn acknowledgement_is_unsent_until_a_server_has_it() {
+    for (is_web, is_alert) in [(true, true), (true, false), (false, true), (false, false)] {
+        let mut on_call = OnCall::new();
+        on_call.team.web_queue = is_web.then(Vec::new);
+        let cid = on_call.team.add("cid", Vec::new(), true);
+        on_call.team.pass(3000);
+        if is_alert {
+            on_call.fire(&[1]);
+        } else {
+            on_call.team.types(ANN, "/urgent @cid fire");
+        }
+
+        let team = &mut on_call.team;
+        let urgent = |team: &Team| {
+            let mut entries = team.active(cid).entries.into_iter();
+            entries.find_map(|entry| Some((entry.id, entry.urgency?))).unwrap()
+        };
+        let (id, _) = urgent(team);
+        team.set_offline(cid, true);
+        team.attend(cid, Acknowledge(id));
+        let (_, unsent) = urgent(team);
+        assert!(unsent.is_acknowledgement_unsent, "web: {is_web}, alert: {is_alert}");
+        assert!(unsent.needs_my_acknowledgement && unsent.acknowledged.is_empty(), "{unsent:?}");
+
+        team.set_offline(cid, false);
+        let (_, sent) = urgent(team);
+        assert!(!sent.is_acknowledgement_unsent && sent.acknowledged[0].is_me, "{sent:?}");
+    }
+}

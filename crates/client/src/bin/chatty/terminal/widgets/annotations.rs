@@ -80,7 +80,10 @@ pub fn urgency_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Row
         }
     }
 
-    if urgency.needs_my_acknowledgement {
+    if urgency.is_acknowledgement_unsent {
+        let warning = StyledSpan::new("Your acknowledgement is not sent yet", theme.alert);
+        rows.extend(wrap(&[warning], width));
+    } else if urgency.needs_my_acknowledgement {
         let action = AttentionAction::Acknowledge(entry.id);
         rows.extend(wrap(&[button("[Acknowledge]", action, theme.alert)], width));
     }

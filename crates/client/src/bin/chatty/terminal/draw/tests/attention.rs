@@ -84,6 +84,20 @@ fn threads_and_urgent_messages_are_readable_without_colours_at_all_sizes() {
 }
 
 #[test]
+fn unsent_acknowledgement_replaces_the_button() {
+    let urgency =
+        fixture!(Urgency { needs_my_acknowledgement: true, is_acknowledgement_unsent: true });
+    let urgent = fixture!(TimelineEntry {
+        urgency: Some(urgency),
+        ..message("skipper", (17, 30), vec![text("Check the compressor now.")])
+    });
+
+    let (buffer, _) = painted((80, 20), &ship_with(vec![urgent]), &COLOURLESS, |_| {});
+    let seen = picture(&buffer);
+    assert!(seen.contains("not sent yet") && !seen.contains("[Acknowledge]"), "{seen}");
+}
+
+#[test]
 fn activity_pane_covers_the_conversation_at_all_sizes() {
     let old = item(ActivityKind::Mention, "Mention in watch-plan", "radio", "@bosun 4 to 8?");
     let items = vec![
