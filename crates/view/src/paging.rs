@@ -10,13 +10,15 @@
 //!
 //! - `card` renders an alert, and `acknowledge_all` acknowledges all alerts of a room.
 //! - `notified` finds out when a page or another urgent notification is outdated.
-//! - `warnings` tells the user when a change would affect paging.
+//! - `warnings` tells the user when a change would affect paging, and `silence` when their own
+//!   settings keep pages from them.
 //!
 //! For loading pages of history, see `conversations/paging.rs` instead.
 
 pub(crate) mod acknowledge_all;
 mod card;
 pub(crate) mod notified;
+pub(crate) mod silence;
 pub(crate) mod warnings;
 
 use std::time::Duration;

@@ -23,7 +23,7 @@ use chatty_protocol::types::secret::Secret;
 
 use crate::requests::account::{AccountCommand, ClusterRoomAction, NewRoom, Refresh};
 use crate::requests::messages::MessageRequest;
-use crate::requests::paging::PagingCheck;
+use crate::requests::paging::{PagingCheck, Silencing};
 
 /// Why a request was sent, which determines how its response is handled.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,6 +35,8 @@ pub(crate) enum RequestPurpose {
     Done(String),
     /// Like `Done`, for a change that invalidates the account's older tokens.
     Renewed(String),
+    /// Like `Done`, for a change that may silence the user's pages.
+    Silenced(String, Silencing),
     /// To follow the account, which subscribes to its conversation list.
     Follow,
     /// To open a room.

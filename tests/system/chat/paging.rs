@@ -231,6 +231,26 @@ fn plain_mode_is_paged_and_acknowledges() {
 }
 
 #[test]
+fn status_tells_a_user_that_they_have_silenced_their_pages() {
+    let team = Team::new(1);
+    let warnings_for = |user: &TestUser| {
+        let status = user.run_with_input(&["paging", "status"], b"");
+        String::from_utf8_lossy(&status.stderr).into_owned()
+    };
+    let terminal = Terminal::start(&team.bob);
+    terminal.wait_for_text("Message alerts");
+    terminal.send("/alerts urgent off");
+    terminal.wait_for_text("You are on call in alerts.");
+    terminal.send("/mute alerts");
+
+    eventually("Bob is told how to undo it", LONG, || {
+        let warnings = warnings_for(&team.bob);
+        if warnings.contains("/alerts urgent on") { Ok(()) } else { Err(warnings) }
+    });
+    assert!(!warnings_for(&team.cid).contains("silenced"));
+}
+
+#[test]
 fn external_member_on_call_sees_only_their_own_reach() {
     let team = Team::new(1);
     super::external::set_guests(&team.cluster, "no").unwrap();

@@ -19,6 +19,7 @@ use crate::commands::rooms::unlisted;
 use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind};
 use crate::preferences::Preferences;
+use crate::requests::paging::Silencing;
 use crate::requests::{IgnoreListLookup, RequestPurpose};
 use crate::session::{Session, room_of};
 use crate::tr;
@@ -81,7 +82,13 @@ impl Preferences {
 
         let shown_in = conversations.active_id().unwrap_or(conv);
         let setting = Setting::Muted(room_of(conv, session.me()));
-        change_setting(shown_in, setting, switch, text, session);
+        let purpose = match (switch, conv) {
+            (Switch::On, ConversationId::Room(_)) => {
+                RequestPurpose::Silenced(text, Silencing::Mute(name))
+            }
+            _ => RequestPurpose::Done(text),
+        };
+        change_setting(shown_in, setting, switch, purpose, session);
     }
 
     /// Sets which messages of a room notify the user, and unmutes the room.
@@ -189,7 +196,13 @@ pub(crate) fn ignore(
         }
         Switch::Off => tr!("view-user-unblocked", "Unblocked {nick}.", nick = person.nick),
     };
-    change_setting(conv, Setting::Ignored(person.account), switch, text, session);
+
+    let purpose = if switch == Switch::On && person.account.is_bot() {
+        RequestPurpose::Silenced(text, Silencing::Block(person.nick.clone()))
+    } else {
+        RequestPurpose::Done(text)
+    };
+    change_setting(conv, Setting::Ignored(person.account), switch, purpose, session);
 }
 
 /// Requests the nickname of the next ignored user, or shows the list if no user is left to look up.
@@ -248,17 +261,17 @@ pub(crate) fn highlight(conv: ConversationId, word: String, switch: Switch, sess
         }
         Switch::Off => tr!("view-highlight-removed", "{word:?} no longer notifies you.", word),
     };
-    change_setting(conv, Setting::Word(word), switch, text, session);
+    change_setting(conv, Setting::Word(word), switch, RequestPurpose::Done(text), session);
 }
 
-/// Requests that a setting be switched on or off. On success, `confirmation` appears in `shown_in`.
+/// Requests that a setting be switched on or off. Its confirmation appears in `shown_in`.
 fn change_setting(
     shown_in: ConversationId,
     setting: Setting,
     switch: Switch,
-    confirmation: String,
+    purpose: RequestPurpose,
     session: &mut Session,
 ) {
     let request = ChangeSetting { what: setting, to: switch };
-    session.request_feature(shown_in, RequestPurpose::Done(confirmation), &request);
+    session.request_feature(shown_in, purpose, &request);
 }

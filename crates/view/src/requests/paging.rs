@@ -14,6 +14,19 @@ pub(crate) enum PagingCheck {
     OtherAlerts(Identity),
     /// Whether paging depends on a user who is about to lose a right.
     Dependence(Departure),
+    /// Whether a setting that the user has changed keeps pages from them.
+    Silence(Silencing),
+}
+
+/// A setting of the user's that can silence their pages.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Silencing {
+    /// They have blocked the bot with this nickname, which may be a paging webhook.
+    Block(String),
+    /// They have muted the room with this name.
+    Mute(String),
+    /// Their urgent messages obey muting, do not disturb and quiet hours.
+    Urgent,
 }
 
 /// A change that takes rights from a user.

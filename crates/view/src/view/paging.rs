@@ -11,10 +11,10 @@ use crate::commands::grammar::ParsedInput;
 use crate::commands::moderation::ModerationCommand;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{ConversationId, EntryKind};
-use crate::paging::warnings;
+use crate::paging::{silence, warnings};
 use crate::requests::RequestPurpose;
 use crate::requests::account::AccountCommand;
-use crate::requests::paging::{Departure, DepartureKind, PagingCheck};
+use crate::requests::paging::{Departure, DepartureKind, PagingCheck, Silencing};
 use crate::session::NO_CONVERSATION;
 use crate::tr;
 
@@ -75,13 +75,23 @@ impl View {
         self.check_departure(Departure { nick, room: None, kind: DepartureKind::Removal });
     }
 
-    /// Asks who is on call. This must precede the request for the change itself, after which the
-    /// user may no longer be allowed to know.
+    /// This must precede the request for the change itself, after which the user may no longer be
+    /// allowed to know who is on call.
     fn check_departure(&mut self, departure: Departure) {
+        self.ask_who_is_on_call(PagingCheck::Dependence(departure));
+    }
+
+    /// Has the user warned if they are on call. A block or a mute must be stored by now, because the
+    /// server says whether it silences their pages.
+    pub(super) fn warn_about_silencing(&mut self, silencing: Silencing) {
+        self.ask_who_is_on_call(PagingCheck::Silence(silencing));
+    }
+
+    fn ask_who_is_on_call(&mut self, check: PagingCheck) {
         // Paging needs a user group. External members are not sent the groups' names.
         let may_page = !self.user_groups.names.is_empty() || self.session.external.is_some();
         if may_page && !self.session.is_offline() {
-            let purpose = RequestPurpose::PagingCheck(PagingCheck::Dependence(departure));
+            let purpose = RequestPurpose::PagingCheck(check);
             self.session.request_feature(NO_CONVERSATION, purpose, &GetPaging::default());
         }
     }
@@ -103,6 +113,16 @@ impl View {
                     self.report_failure(found.join(" "));
                 }
             }
+            PagingCheck::Silence(silencing) => {
+                let rooms = silence::rooms_on_call(self.paging.webhooks(), self.session.my_name());
+                for (room, is_silenced) in rooms {
+                    match silence::note(silencing, &room, is_silenced) {
+                        Some((EntryKind::Error, warning)) => self.report_failure(warning),
+                        Some((kind, text)) => self.show_in_active(kind, text),
+                        None => {}
+                    }
+                }
+            }
         }
     }
 
@@ -112,7 +132,7 @@ impl View {
             PagingCheck::Message(message) | PagingCheck::OtherAlerts(message) => {
                 self.paging.notified.on_failed(*message, failure);
             }
-            PagingCheck::Subscription | PagingCheck::Dependence(_) => {}
+            PagingCheck::Subscription | PagingCheck::Dependence(_) | PagingCheck::Silence(_) => {}
         }
     }
 

@@ -45,6 +45,10 @@ impl View {
         match (purpose, answer) {
             // --- Requests that need no particular handling ---
             (RequestPurpose::Done(text), _) => self.show_note(conv, EntryKind::Info, text),
+            (RequestPurpose::Silenced(text, silencing), _) => {
+                self.show_note(conv, EntryKind::Info, text);
+                self.warn_about_silencing(silencing);
+            }
             (RequestPurpose::Quiet, _) => {}
 
             // --- Conversations ---

@@ -36,6 +36,7 @@ use crate::model::{
 };
 use crate::prompts::offline_text;
 use crate::requests::RequestPurpose;
+use crate::requests::paging::Silencing;
 use crate::session::room_of;
 use crate::tr;
 use crate::view::View;
@@ -524,6 +525,9 @@ impl View {
         let settings = self.preferences.notifications.render(&self.session);
         let description = describe(&settings, self.session.clock_ms());
         self.show_note(conv, EntryKind::Info, description);
+        if settings.silences_urgent {
+            self.warn_about_silencing(Silencing::Urgent);
+        }
     }
 
     /// The action of `/activity` with these arguments.

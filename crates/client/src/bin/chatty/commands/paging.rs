@@ -115,7 +115,7 @@ fn describe_acknowledged(count: Option<u64>) -> String {
     }
 }
 
-/// Prints each paging webhook that the user can see, and then the user's ntfy subscription, if any.
+/// Prints each paging webhook that the user can see, and then whether the user's own pages arrive.
 async fn status(context: &CommandContext) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
     let status = chat.paging().await?;
@@ -129,6 +129,31 @@ async fn status(context: &CommandContext) -> Result<(), Trouble> {
         context.out.print(&object, |_| describe_webhook(webhook))?;
     }
 
+    let own_nick = chat.state().nick;
+    let silenced = status.webhooks.iter().filter(|webhook| {
+        find_member(webhook, &own_nick).is_some_and(|member| member.reach == Reach::Silenced)
+    });
+    let silenced: Vec<_> = silenced.collect();
+    print_ntfy(context, chat, &status, !silenced.is_empty()).await?;
+
+    for PagingWebhook { name, room, .. } in silenced {
+        let room = room.as_deref().unwrap_or("its room");
+        warn(&format!(
+            "you have silenced the pages of {name} in {room}, so they don't reach you. To undo \
+             that, run `chatty` and type `/alerts urgent on`. If you have blocked the webhook, \
+             `/ignore` lists it and `/unignore` unblocks it."
+        ));
+    }
+    Ok(())
+}
+
+/// Prints the user's ntfy subscription, if any. `is_silenced` says that some pages never get there.
+async fn print_ntfy(
+    context: &CommandContext,
+    chat: &Chat,
+    status: &PagingStatus,
+    is_silenced: bool,
+) -> Result<(), Trouble> {
     // Without a host, the user has no subscription.
     let NtfyStatus { host: Some(host), shows_text, has_ended, .. } = &status.ntfy else {
         warn_if_push_is_off(chat, &status.webhooks).await;
@@ -157,6 +182,8 @@ async fn status(context: &CommandContext) -> Result<(), Trouble> {
                 "Your pages don't get through to {host}. Run `chatty paging test`, and tell the \
                  operator if that fails."
             )
+        } else if is_silenced {
+            format!("Only the pages that you haven't silenced go to {host}.")
         } else {
             format!("Your pages go to {host}.")
         };

@@ -327,3 +327,34 @@ fn acknowledgement_is_unsent_until_a_server_has_it() {
         assert!(!sent.is_acknowledgement_unsent && sent.acknowledged[0].is_me, "{sent:?}");
     }
 }
+
+#[test]
+fn user_on_call_is_warned_when_they_block_the_webhook() {
+    let mut on_call = OnCall::new();
+    on_call.fire(&[1]);
+    let webhook = on_call.alerts().remove(0).author.unwrap().account;
+
+    let team = &mut on_call.team;
+    team.types(BOB, "/block ann");
+    assert_eq!(count_in_timeline(team, BOB, "on call"), 0);
+    team.types(BOB, &format!("/block {webhook}"));
+    assert_eq!(count_in_timeline(team, BOB, "To undo this change, type /unignore"), 1);
+}
+
+#[test]
+fn user_on_call_is_told_whether_muting_silences_their_pages() {
+    let mut team = OnCall::new().team;
+    team.types(BOB, "/mute galley");
+    team.types(BOB, "/dnd on");
+    team.types(BOB, "/dnd off");
+    assert_eq!(count_in_timeline(&team, BOB, "on call"), 0);
+
+    team.types(BOB, "/mute deck");
+    assert_eq!(count_in_timeline(&team, BOB, "Muting it doesn't silence its pages."), 1);
+    team.types(BOB, "/unmute deck");
+
+    team.types(BOB, "/alerts urgent off");
+    assert_eq!(count_in_timeline(&team, BOB, "Its pages don't reach you while"), 1);
+    team.types(BOB, "/mute deck");
+    assert_eq!(count_in_timeline(&team, BOB, "To undo this change, type /unmute deck"), 1);
+}
