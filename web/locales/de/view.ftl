@@ -158,6 +158,7 @@ view-no-such-item = Kein Eintrag hat diese Nummer. /activity zeigt die Liste.
 view-nothing-to-acknowledge = Keine geladene Nachricht wartet auf deine Bestätigung.
 view-alerts-acknowledged = Die Alarme sind bestätigt.
 view-page-over = Der Alarm, der dich in { $room } erreicht hat, ist nicht mehr offen.
+view-open-alerts = Offene Alarme in { $room }: { $count }
 view-pages-silenced = Du hast in { $room } Bereitschaft, hast die Alarme aber stummgeschaltet. Um diese Änderung rückgängig zu machen, gib Folgendes ein: { $command }
 view-mute-keeps-pages = Du hast in { $room } Bereitschaft. Das Stummschalten des Raums gilt nicht für seine Alarme.
 view-urgent-silences-pages = Du hast in { $room } Bereitschaft. Die Alarme erreichen dich nicht, solange der Raum stummgeschaltet ist oder „Nicht stören“ oder die Ruhezeit gilt. Um sie immer zu erhalten, gib /alerts urgent on ein.

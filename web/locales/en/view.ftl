@@ -160,6 +160,7 @@ view-no-such-item = No item has that number. /activity lists them.
 view-nothing-to-acknowledge = No loaded message waits for your acknowledgement.
 view-alerts-acknowledged = The alerts are acknowledged.
 view-page-over = The alert that paged you in { $room } is no longer open.
+view-open-alerts = Open alerts in { $room }: { $count }
 view-pages-silenced = You are on call in { $room }, but have silenced its pages. To undo this change, type { $command }
 view-mute-keeps-pages = You are on call in { $room }. Muting it doesn't silence its pages.
 view-urgent-silences-pages = You are on call in { $room }. Its pages don't reach you while it is muted, or during do not disturb and quiet hours. To get them at all times, type /alerts urgent on.

@@ -163,6 +163,7 @@ view-no-such-item = Ningún elemento tiene ese número. /activity muestra la lis
 view-nothing-to-acknowledge = Ningún mensaje cargado espera tu confirmación.
 view-alerts-acknowledged = Las alertas están confirmadas.
 view-page-over = La alerta por la que se te avisó en { $room } ya no está abierta.
+view-open-alerts = Alertas abiertas en { $room }: { $count }
 view-pages-silenced = Estás de guardia en { $room }, pero has silenciado sus avisos. Para deshacer este cambio, escribe { $command }
 view-mute-keeps-pages = Estás de guardia en { $room }. Silenciar la sala no silencia sus avisos.
 view-urgent-silences-pages = Estás de guardia en { $room }. Sus avisos no te llegan mientras la sala esté silenciada, ni durante «No molestar» o las horas de silencio. Para recibirlos siempre, escribe /alerts urgent on.

@@ -162,6 +162,7 @@ view-no-such-item = Aucun élément ne porte ce numéro. /activity en donne la l
 view-nothing-to-acknowledge = Aucun message chargé n’attend votre confirmation de lecture.
 view-alerts-acknowledged = Les alertes sont prises en compte.
 view-page-over = L’alerte que vous avez reçue dans { $room } n’est plus ouverte.
+view-open-alerts = Alertes ouvertes dans { $room } : { $count }
 view-pages-silenced = Vous êtes d’astreinte dans { $room }, mais vous avez mis ses alertes en sourdine. Pour annuler ce changement, tapez { $command }
 view-mute-keeps-pages = Vous êtes d’astreinte dans { $room }. La sourdine ne s’applique pas à ses alertes.
 view-urgent-silences-pages = Vous êtes d’astreinte dans { $room }. Ses alertes ne vous parviennent pas tant qu’il est en sourdine, ni en mode « Ne pas déranger » ou pendant les heures calmes. Pour toujours les recevoir, tapez /alerts urgent on.

@@ -147,6 +147,7 @@ view-no-such-item = その番号の項目はありません。/activity で一�
 view-nothing-to-acknowledge = 読み込み済みのメッセージに、あなたの確認待ちのものはありません。
 view-alerts-acknowledged = アラートを確認しました。
 view-page-over = { $room } であなたを呼び出したアラートは、未対応ではなくなりました。
+view-open-alerts = { $room } の未対応のアラート: { $count }
 view-pages-silenced = あなたは { $room } のオンコール担当ですが、呼び出しが届かない設定になっています。この変更を取り消すには、{ $command } と入力してください。
 view-mute-keeps-pages = あなたは { $room } のオンコール担当です。ルームをミュートしても呼び出しは止まりません。
 view-urgent-silences-pages = あなたは { $room } のオンコール担当です。ルームのミュート中、おやすみモード中、通知を止める時間帯には呼び出しが届きません。常に受け取るには、/alerts urgent on と入力してください。

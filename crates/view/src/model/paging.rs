@@ -101,7 +101,7 @@ pub struct NotifiedMessage {
     pub conversation: ConversationId,
     /// Whether it still waits for an acknowledgement.
     pub is_waiting: bool,
-    /// If it no longer waits: how many open alerts its page still stands for. With none, remove the notification.
+    /// How many other open alerts its page stands for. If there are none and it no longer waits, remove the notification.
     pub other_alerts: u32,
 }
 

@@ -4,16 +4,16 @@
 //! Servers report changes only in the open rooms, and a report can be lost with a server. So each
 //! message is also read again at intervals.
 //!
-//! A page shows one alert, but stands for all open alerts of its webhook. When the shown alert
-//! ends, the page is therefore over only once the server counts no others.
+//! A page shows one alert, but stands for all open alerts of its webhook, so those are counted
+//! too. When the shown alert ends, the page is over only once the server counts no others.
 
 use std::time::Duration;
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
-use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::room::paging::GetPaging;
 use chatty_protocol::features::timeline::read_messages::{ReadMessages, Selection};
+use chatty_protocol::features::{Feature, FeatureUpdate as _};
 use chatty_protocol::session::{Line, Page, RawUpdate};
 use chatty_protocol::time::Time;
 use chatty_protocol::types::alert::PAGES_FOR_MS;
@@ -35,6 +35,9 @@ const FRESH_FOR: Duration = Duration::from_mins(35);
 const FRESH_INTERVAL: Duration = Duration::from_secs(5);
 /// The time between two later checks.
 const LATE_INTERVAL: Duration = Duration::from_mins(1);
+/// For this long after a page, a higher number of open alerts is announced again. The page may have
+/// overtaken the rest of a storm.
+const ANNOUNCE_FOR: Duration = Duration::from_secs(15);
 /// A notification of this age is over in any case.
 const AGE_MAX: Duration = Duration::from_millis(PAGES_FOR_MS);
 
@@ -52,6 +55,10 @@ struct Followed {
     /// The message in its latest known state.
     entry: RawEntry,
     stage: Stage,
+    /// How many alerts were last counted while the page's own was open, including that one.
+    open_alerts: u32,
+    /// The highest number of open alerts that has been announced.
+    announced_alerts: Option<u32>,
     notified_at: Time,
     check_at: Time,
 }
@@ -86,33 +93,38 @@ impl Followed {
         }
     }
 
-    /// Sends the request that the current stage calls for, unless the last one is unanswered.
+    /// Sends the requests that the current stage calls for.
     fn check(&self, session: &mut Session) {
         let message = self.message;
-        let is_waiting = self.stage == Stage::Waiting;
-        let check = if is_waiting {
-            PagingCheck::Message(message)
-        } else {
-            PagingCheck::OtherAlerts(message)
-        };
-        let purpose = RequestPurpose::PagingCheck(check);
-        if session.pending().any(|(_, pending)| *pending == purpose) {
-            return;
-        }
-
-        if is_waiting {
+        if self.stage == Stage::Waiting {
             let request = ReadMessages::new(message.room, Selection::These(vec![message.into()]));
-            session.request_feature(NO_CONVERSATION, purpose, &request);
+            request_once(PagingCheck::Message(message), &request, session);
+            self.count_open_alerts(session);
         } else {
-            session.request_feature(NO_CONVERSATION, purpose, &GetPaging::default());
+            request_once(PagingCheck::OtherAlerts(message), &GetPaging::default(), session);
         }
+    }
+
+    fn count_open_alerts(&self, session: &mut Session) {
+        if self.is_page() {
+            request_once(PagingCheck::OpenAlerts(self.message), &GetPaging::default(), session);
+        }
+    }
+}
+
+/// Sends the request for a check, unless the last one is unanswered.
+fn request_once(check: PagingCheck, request: &impl Feature, session: &mut Session) {
+    let purpose = RequestPurpose::PagingCheck(check);
+    let is_unanswered = session.pending().any(|(_, pending)| *pending == purpose);
+    if !is_unanswered {
+        session.request_feature(NO_CONVERSATION, purpose, request);
     }
 }
 
 impl NotifiedMessages {
     /// Starts to follow the message of an urgent notification. A page replaces the earlier page of
     /// its webhook.
-    pub(crate) fn follow(&mut self, line: &Line, conv: ConversationId, now: Time) {
+    pub(crate) fn follow(&mut self, line: &Line, conv: ConversationId, session: &mut Session) {
         let Some(message) = line.identity() else { return };
         let Some(entry) = entry_text::entry(EntryId::default(), line, None) else { return };
 
@@ -120,14 +132,20 @@ impl NotifiedMessages {
             let is_same_webhook = earlier.is_page() && earlier.message.account == message.account;
             earlier.message != message && !is_same_webhook
         });
-        self.followed.push(Followed {
+
+        let now = session.now();
+        let followed = Followed {
             message,
             conv,
             entry,
             stage: Stage::Waiting,
+            open_alerts: 0,
+            announced_alerts: None,
             notified_at: now,
             check_at: now + FRESH_INTERVAL,
-        });
+        };
+        followed.count_open_alerts(session);
+        self.followed.push(followed);
 
         let excess = self.followed.len().saturating_sub(FOLLOWED_MAX);
         self.followed.drain(..excess);
@@ -202,17 +220,34 @@ impl NotifiedMessages {
         }
     }
 
-    /// The room and the group of the page that showed this alert, if its other alerts are to be
-    /// counted.
+    /// The room and the group of the page that showed this alert, unless the page is over.
     pub(crate) fn page_to_count(&self, message: Identity) -> Option<(ConversationId, String)> {
         let followed = self.unfinished().find(|followed| followed.message == message)?;
         let alert = followed.entry.alert.as_ref()?;
-        (followed.stage != Stage::Waiting).then(|| (followed.conv, alert.group.clone()))
+        Some((followed.conv, alert.group.clone()))
+    }
+
+    /// Handles the response to [`PagingCheck::OpenAlerts`]. Returns whether to announce the number.
+    pub(crate) fn on_open_counted(&mut self, message: Identity, count: u32, now: Time) -> bool {
+        let Some(followed) = self.get_mut(message) else { return false };
+        followed.open_alerts = count;
+
+        let is_news = match followed.announced_alerts {
+            None => count > 1,
+            Some(announced) => count > announced && now.since(followed.notified_at) < ANNOUNCE_FOR,
+        };
+        if is_news {
+            followed.announced_alerts = Some(count);
+        }
+        is_news
     }
 
     /// Records how many open alerts a page still stands for.
     pub(crate) fn on_counted(&mut self, message: Identity, count: u32) {
-        if let Some(followed) = self.get_mut(message) {
+        // The same alert may have paged again since the request was sent.
+        if let Some(followed) = self.get_mut(message)
+            && followed.stage != Stage::Waiting
+        {
             followed.stage = if count == 0 { Stage::Over } else { Stage::OthersOpen(count) };
         }
     }
@@ -231,7 +266,11 @@ impl NotifiedMessages {
             conversation: followed.conv,
             // Until the other alerts are counted, the notification must stay.
             is_waiting: matches!(followed.stage, Stage::Waiting | Stage::Counting),
-            other_alerts: if let Stage::OthersOpen(count) = followed.stage { count } else { 0 },
+            other_alerts: match followed.stage {
+                Stage::Waiting | Stage::Counting => followed.open_alerts.saturating_sub(1),
+                Stage::OthersOpen(count) => count,
+                Stage::Over => 0,
+            },
         };
         self.followed.iter().map(render).collect()
     }

@@ -10,6 +10,8 @@ pub(crate) enum PagingCheck {
     Subscription,
     /// Whether the message of an urgent notification still waits for an acknowledgement.
     Message(Identity),
+    /// How many alerts a page stands for, while the one that it showed is open.
+    OpenAlerts(Identity),
     /// Whether the page that showed this alert still stands for other open alerts.
     OtherAlerts(Identity),
     /// Whether paging depends on a user who is about to lose a right.

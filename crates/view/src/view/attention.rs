@@ -352,7 +352,7 @@ impl View {
         let Some(notification) = notification else { return };
 
         if notification.is_urgent {
-            self.paging.notified.follow(&line, notification.conversation, self.session.now());
+            self.paging.notified.follow(&line, notification.conversation, &mut self.session);
         }
         self.outputs.push_back(Output::Notify(notification));
     }

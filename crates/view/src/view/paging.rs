@@ -105,6 +105,7 @@ impl View {
                     self.paging.notified.on_read(*message, page, &self.session);
                 }
             }
+            PagingCheck::OpenAlerts(message) => self.count_open_alerts(*message),
             PagingCheck::OtherAlerts(message) => self.count_other_alerts(*message),
             PagingCheck::Dependence(departure) => {
                 let found =
@@ -132,7 +133,25 @@ impl View {
             PagingCheck::Message(message) | PagingCheck::OtherAlerts(message) => {
                 self.paging.notified.on_failed(*message, failure);
             }
-            PagingCheck::Subscription | PagingCheck::Dependence(_) | PagingCheck::Silence(_) => {}
+            PagingCheck::Subscription
+            | PagingCheck::OpenAlerts(_)
+            | PagingCheck::Dependence(_)
+            | PagingCheck::Silence(_) => {}
+        }
+    }
+
+    /// Records how many alerts a page stands for. A front end without a banner gets a note.
+    fn count_open_alerts(&mut self, message: Identity) {
+        let Some((conv, group)) = self.paging.notified.page_to_count(message) else { return };
+        let Some(room) = self.conversations.get(&conv).map(|room| room.name.clone()) else {
+            return;
+        };
+
+        let count = self.paging.open_alerts(&room, &group);
+        let is_news = self.paging.notified.on_open_counted(message, count, self.session.now());
+        if is_news && !self.prompts.is_wanted {
+            let text = tr!("view-open-alerts", "Open alerts in {room}: {count}", room, count);
+            self.show_in_active(EntryKind::Info, text);
         }
     }
 

@@ -12,8 +12,14 @@ export function currentBanner(
   notified: NotifiedMessage[],
 ): ChatNotification | null {
   const message = notified.find(({ link }) => link === urgent?.link);
-  if (!urgent || !message || message.is_waiting) return urgent;
+  if (!urgent || !message) return urgent;
   if (isOver(message)) return null;
+  if (message.other_alerts === 0) return urgent;
+
+  if (message.is_waiting) {
+    const total = t("paging-open-alerts", { count: message.other_alerts + 1 });
+    return { ...urgent, text: `${total} · ${urgent.text}` };
+  }
 
   // The page's own alert has ended, but the page stands for the others too.
   return { ...urgent, text: t("paging-open-alerts", { count: message.other_alerts }) };

@@ -28,7 +28,11 @@ test("the banner of a page from another room ends with the last of its alerts", 
   const banner = page.locator(".urgent-banner");
   await banner.getByText("Firing: disk").waitFor();
 
+  await update(page, { paging: { notified: [{ ...message, is_waiting: true, other_alerts: 2 }] } });
+  await banner.getByText(/Open alerts\D+3\D+Firing: disk/).waitFor();
+
   await update(page, { paging: { notified: [{ ...message, is_waiting: false, other_alerts: 2 }] } });
+  await banner.getByText("Firing: disk").waitFor({ state: "detached" });
   await banner.getByText("Open alerts").waitFor();
   await update(page, { paging: { notified: [{ ...message, is_waiting: false, other_alerts: 0 }] } });
   await banner.waitFor({ state: "detached" });

@@ -358,3 +358,16 @@ fn user_on_call_is_told_whether_muting_silences_their_pages() {
     team.types(BOB, "/mute deck");
     assert_eq!(count_in_timeline(&team, BOB, "To undo this change, type /unmute deck"), 1);
 }
+
+#[test]
+fn page_says_how_many_alerts_are_open() {
+    let mut on_call = OnCall::new();
+    on_call.fire(&[1, 2, 3]);
+    assert_eq!(on_call.notified(BOB), [(true, 2)]);
+
+    on_call.fire(&[4, 5]);
+    on_call.team.pass(30_000);
+    assert_eq!(on_call.notified(BOB), [(true, 4)]);
+    assert_eq!(count_in_timeline(&on_call.team, BOB, "Open alerts in deck: 3"), 1);
+    assert_eq!(count_in_timeline(&on_call.team, BOB, "Open alerts in deck: 5"), 1);
+}
