@@ -231,6 +231,22 @@ fn plain_mode_is_paged_and_acknowledges() {
 }
 
 #[test]
+fn plain_mode_reports_an_acknowledged_storm_in_one_line() {
+    let team = Team::new(1);
+    let plain = Terminal::run(&team.bob.command(&["--plain"]));
+    plain.wait_for_text("Now in #");
+    plain.send("/join #alerts");
+    plain.wait_for_text("Now in #alerts.");
+
+    let hosts = (0..3).map(|host| host.to_string());
+    assert_eq!(team.post(0, &payload("firing", "2020-01-01T00:00:00Z", hosts)).status, 200);
+    plain.wait_for_text("Open alerts in alerts: 3");
+    team.cid.ok(&["paging", "acknowledge", "alerts"]);
+    plain.wait_for_text("cid acknowledged 3 alerts.");
+    assert!(!plain.screen().contains("reacted with"));
+}
+
+#[test]
 fn status_tells_a_user_that_they_have_silenced_their_pages() {
     let team = Team::new(1);
     let warnings_for = |user: &TestUser| {

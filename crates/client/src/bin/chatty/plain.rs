@@ -11,6 +11,7 @@
 //!
 //! A *jump* is a `/goto` to an old message, which loads the entries around that message.
 
+mod alert_marks;
 mod changes;
 mod details;
 mod input;
@@ -523,7 +524,7 @@ impl Session {
         let mut lines = self.transcript.update(&snapshot, &notifications, history_count);
         let entries = snapshot.active.as_ref().map(|active| active.entries.as_slice());
         let is_deleted = |link: &str| self.view.is_deleted(link);
-        lines.extend(self.changes.update(entries.unwrap_or_default(), is_deleted));
+        lines.extend(self.changes.update(entries.unwrap_or_default(), is_deleted, Instant::now()));
         lines.extend(self.listings.update(&snapshot, Paint::of_stdout()));
         for line in lines {
             printer::print(&line)?;

@@ -6,10 +6,13 @@
 //! compares the two. It identifies a message by its permanent link.
 
 use std::collections::BTreeMap;
+use std::time::Instant;
 
 use chatty_client::sanitize::one_line;
+use chatty_protocol::types::attention::ACKNOWLEDGEMENT;
 use chatty_view::{AlertState, Author, FileStatus, FileSummary, ReactionSummary, TimelineEntry};
 
+use super::alert_marks::AlertMarks;
 use super::details;
 use crate::output::clock::format_time;
 use crate::transfers::{RESUME_HINT, percent};
@@ -26,6 +29,7 @@ const PROGRESS_STEP: u64 = 25;
 pub struct Changes {
     /// The messages by their links.
     known: BTreeMap<String, TimelineEntry>,
+    alert_marks: AlertMarks,
 }
 
 impl Changes {
@@ -38,6 +42,7 @@ impl Changes {
         &mut self,
         entries: &[TimelineEntry],
         is_deleted: impl Fn(&str) -> bool,
+        now: Instant,
     ) -> Vec<String> {
         // Each message that is still loaded moves from `previous` back to `known`.
         let mut previous = std::mem::take(&mut self.known);
@@ -49,7 +54,7 @@ impl Changes {
                 // The message is unchanged, so the old copy saves a clone.
                 Some((link, old)) if old == *entry => (link, old),
                 Some((link, old)) => {
-                    describe_changes(&old, entry, &mut lines);
+                    describe_changes(&old, entry, &mut lines, &mut self.alert_marks, now);
                     (link, entry.clone())
                 }
                 // The message is new, and printing it is up to the transcript.
@@ -64,12 +69,23 @@ impl Changes {
             let time = format_time(deleted.time_ms);
             lines.push(format!("{}'s message from {time} was deleted.", author_label(deleted)));
         }
-        lines.iter().map(|line| one_line(line)).collect()
+
+        // The lines that were held back must not appear after later ones.
+        let is_due = !lines.is_empty() || self.alert_marks.is_settled(now);
+        let held_back = if is_due { self.alert_marks.take_lines() } else { Vec::new() };
+        held_back.iter().chain(&lines).map(|line| one_line(line)).collect()
     }
 }
 
-/// Adds a line for each difference between two states of a message.
-fn describe_changes(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
+/// Adds a line for each difference between two states of a message. A ✅ on an alert goes to
+/// `alert_marks` instead.
+fn describe_changes(
+    old: &TimelineEntry,
+    new: &TimelineEntry,
+    lines: &mut Vec<String>,
+    alert_marks: &mut AlertMarks,
+    now: Instant,
+) {
     let text = details::text(new);
 
     // A poll is printed again whenever its description changes, such as after a vote.
@@ -111,17 +127,28 @@ fn describe_changes(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<St
         lines.push(format!("{message} now has {}.", buttons.as_deref().unwrap_or("no buttons")));
     }
 
+    let mut report = |reaction: &ReactionSummary, action: String, line: String| {
+        if new.alert.is_some() && reaction.emoji == ACKNOWLEDGEMENT {
+            alert_marks.add(action, line, now);
+        } else {
+            lines.push(line);
+        }
+    };
+
     // Users who are only in the new state have added a reaction.
     for reaction in &new.reactions {
         if let Some(users) = reactors_missing_from(reaction, &old.reactions) {
-            lines.push(format!("{users} reacted with {} to {message}", reaction.emoji));
+            let line = format!("{users} reacted with {} to {message}", reaction.emoji);
+            report(reaction, format!("{users} acknowledged"), line);
         }
     }
 
     // Users who are only in the old state have removed one.
     for reaction in &old.reactions {
         if let Some(users) = reactors_missing_from(reaction, &new.reactions) {
-            lines.push(format!("{users} removed {} from {message}", reaction.emoji));
+            let action = format!("{users} removed {} from", reaction.emoji);
+            let line = format!("{action} {message}");
+            report(reaction, action, line);
         }
     }
 }
@@ -244,7 +271,7 @@ mod tests {
     #[test]
     fn each_change_is_one_line() {
         let mut changes = Changes::default();
-        let mut update = |entry| changes.update(&[entry], |_| false).join("\n");
+        let mut update = |entry| changes.update(&[entry], |_| false, Instant::now()).join("\n");
         assert_eq!(update(message("tea", 1, &["bob"])), "");
         assert_eq!(
             update(message("tea", 2, &["bob", "cid"])),
@@ -264,8 +291,8 @@ mod tests {
     fn only_a_deleted_message_is_reported_as_deleted() {
         for is_deleted in [true, false] {
             let mut changes = Changes::default();
-            changes.update(&[message("tea", 0, &[])], |_| false);
-            let lines = changes.update(&[], |_| is_deleted).concat();
+            changes.update(&[message("tea", 0, &[])], |_| false, Instant::now());
+            let lines = changes.update(&[], |_| is_deleted, Instant::now()).concat();
             assert_eq!(lines.ends_with("was deleted."), is_deleted);
             assert!(!lines.contains("tea"), "{lines}");
         }
