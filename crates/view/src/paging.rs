@@ -120,14 +120,37 @@ impl Paging {
         conversations.show_in_active(kind, text, session);
     }
 
+    /// Records the user's ntfy subscription, and tells them if it has ended.
+    fn on_ntfy_status(
+        &mut self,
+        ntfy: NtfyStatus,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let has_just_ended = ntfy.has_ended && !self.state.ntfy.has_ended;
+        self.state.ntfy = ntfy;
+        if has_just_ended && !self.has_banner {
+            let text = tr!(
+                "view-ntfy-ended",
+                "Your pages no longer go to ntfy, because the login that set that up has ended or that ntfy server is no longer allowed. Run “chatty paging ntfy” again."
+            );
+            conversations.show_in_active(EntryKind::Error, text, session);
+        }
+    }
+
     /// Handles an update if it is about paging, and returns whether it was.
-    pub(crate) fn on_update(&mut self, update: &RawUpdate, session: &Session) -> bool {
+    pub(crate) fn on_update(
+        &mut self,
+        update: &RawUpdate,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) -> bool {
         if let Some(ntfy) = NtfyStatus::read(update) {
-            self.state.ntfy = ntfy;
+            self.on_ntfy_status(ntfy, conversations, session);
         } else if let Some(settings) = GetPaging::response_in(update) {
             self.state.webhooks = settings.webhooks;
             self.state.fallbacks = settings.fallbacks;
-            self.state.ntfy = settings.ntfy;
+            self.on_ntfy_status(settings.ntfy, conversations, session);
             self.loaded_ms = Some(session.clock_ms());
         } else {
             return false;

@@ -6,6 +6,7 @@ view-you-are-owner = Dieser Chat gehört jetzt dir. Lade andere ein, um loszuleg
 view-ntfy-refused = ntfy lehnt deine Alarme ab. Führe „chatty paging ntfy“ mit einem gültigen Thema und Zugriffstoken aus und danach „chatty paging test“.
 view-ntfy-turned-off = Deine Alarme gehen nicht an ntfy, weil der Betreiber Push-Benachrichtigungen deaktiviert hat.
 view-ntfy-unreachable = Deine Alarme kommen nicht bei ntfy an. Führe „chatty paging test“ aus und sag dem Betreiber Bescheid, wenn das fehlschlägt.
+view-ntfy-ended = Deine Alarme gehen nicht mehr an ntfy, weil die Anmeldung, mit der das eingerichtet wurde, beendet ist oder dieser ntfy-Server nicht mehr erlaubt ist. Führe „chatty paging ntfy“ erneut aus.
 view-ntfy-working = Deine Alarme gehen wieder an ntfy.
 view-link-needs-number = Gib die Anzahl der Personen an, z. B. /link 4
 view-user-suspended = { $nick } wurde gesperrt. Die Nachrichten bleiben erhalten.

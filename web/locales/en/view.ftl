@@ -11,6 +11,7 @@ view-you-are-owner = You now own this chat. Invite people to get started.
 view-ntfy-refused = ntfy refuses your pages. Run “chatty paging ntfy” with a valid topic and access token, and then “chatty paging test”.
 view-ntfy-turned-off = Your pages don't go to ntfy, because the operator has turned off push notifications.
 view-ntfy-unreachable = Your pages don't get through to ntfy. Run “chatty paging test”, and tell the operator if that fails.
+view-ntfy-ended = Your pages no longer go to ntfy, because the login that set that up has ended or that ntfy server is no longer allowed. Run “chatty paging ntfy” again.
 view-ntfy-working = Your pages go to ntfy again.
 view-link-needs-number = Enter a number of people, for example /link 4
 view-user-suspended = Suspended { $nick }. Their messages remain.

@@ -6,6 +6,7 @@ view-you-are-owner = Este chat ya es tuyo. Invita a otras personas para empezar.
 view-ntfy-refused = ntfy rechaza tus avisos. Ejecuta «chatty paging ntfy» con un tema y un token de acceso válidos, y después «chatty paging test».
 view-ntfy-turned-off = Tus avisos no se envían a ntfy, porque el operador ha desactivado las notificaciones push.
 view-ntfy-unreachable = Tus avisos no llegan a ntfy. Ejecuta «chatty paging test» y, si falla, informa al operador.
+view-ntfy-ended = Tus avisos ya no se envían a ntfy, porque la sesión que lo configuró ha terminado o ese servidor ntfy ya no está permitido. Vuelve a ejecutar «chatty paging ntfy».
 view-ntfy-working = Tus avisos vuelven a enviarse a ntfy.
 view-link-needs-number = Indica un número de personas, por ejemplo /link 4
 view-user-suspended = Suspendiste a { $nick }. Sus mensajes se conservan.

@@ -6,6 +6,7 @@ view-you-are-owner = Vous êtes désormais propriétaire de ce chat. Invitez des
 view-ntfy-refused = ntfy refuse vos alertes. Lancez « chatty paging ntfy » avec un sujet et un jeton d’accès valides, puis « chatty paging test ».
 view-ntfy-turned-off = Vos alertes ne sont pas envoyées à ntfy, car l’opérateur a désactivé les notifications push.
 view-ntfy-unreachable = Vos alertes ne parviennent pas à ntfy. Lancez « chatty paging test », et prévenez l’opérateur si cela échoue.
+view-ntfy-ended = Vos alertes ne sont plus envoyées à ntfy, car la connexion qui l’a configuré a pris fin ou ce serveur ntfy n’est plus autorisé. Relancez « chatty paging ntfy ».
 view-ntfy-working = Vos alertes sont de nouveau envoyées à ntfy.
 view-link-needs-number = Indiquez un nombre de personnes, par exemple /link 4
 view-user-suspended = Le compte { $nick } est suspendu. Ses messages sont conservés.

@@ -6,6 +6,7 @@ view-you-are-owner = このチャットのオーナーになりました。ま�
 view-ntfy-refused = ntfy が呼び出しを拒否しています。有効なトピックとアクセストークンで「chatty paging ntfy」を実行してから、「chatty paging test」を実行してください。
 view-ntfy-turned-off = 運用者がプッシュ通知をオフにしているため、呼び出しは ntfy に送信されません。
 view-ntfy-unreachable = 呼び出しが ntfy に届いていません。「chatty paging test」を実行し、失敗する場合は運用者に連絡してください。
+view-ntfy-ended = 設定したときのログインが終了したか、その ntfy サーバーが許可されなくなったため、呼び出しは ntfy に送信されません。「chatty paging ntfy」をもう一度実行してください。
 view-ntfy-working = 呼び出しは再び ntfy に送信されます。
 view-link-needs-number = 人数を入力してください（例：/link 4）
 view-user-suspended = { $nick }さんを利用停止にしました。メッセージは残ります。

@@ -262,7 +262,7 @@ impl View {
             || self.on_plans_update(update)
             || self.reports.on_update(update, &mut self.session)
             || self.on_user_group_update(update)
-            || self.paging.on_update(update, &self.session)
+            || self.paging.on_update(update, &mut self.conversations, &self.session)
             || self.polls.on_update(update)
             || self.route_message_update(update);
         if !is_handled {

@@ -52,3 +52,21 @@ fn front_end_with_a_banner_gets_the_failure_without_a_note() {
     assert_eq!(paging.ntfy_failure, Some(NtfyFailure::Unreachable));
     assert!(notes_about_ntfy(&front_end).is_empty());
 }
+
+#[test]
+fn ended_subscription_is_noted_once_unless_there_is_a_banner() {
+    for has_banner in [false, true] {
+        let mut front_end = subscribed();
+        if has_banner {
+            front_end.view = front_end.view.clone().with_paging_banner();
+        }
+        for _ in 0..2 {
+            front_end.item(NtfyStatus::new(Some("ntfy.example".into()), false, true).to_item());
+            front_end.item(NtfyDelivery::new(None).to_item());
+        }
+
+        let notes = notes_about_ntfy(&front_end);
+        assert_eq!(notes.len(), usize::from(!has_banner), "{notes:?}");
+        assert!(notes.iter().all(|note| note.contains("no longer go to ntfy")), "{notes:?}");
+    }
+}
