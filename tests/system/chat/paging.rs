@@ -326,6 +326,26 @@ fn editor_of_the_rota_is_warned_of_someone_who_cannot_be_paged() {
 }
 
 #[test]
+fn removing_an_acknowledgement_of_someone_else_reports_no_success() {
+    let team = Team::new(1);
+    assert_eq!(team.post(0, r#"{"msg":"The site is down"}"#).status, 200);
+    team.wait_for_states(&["firing"]);
+    let mid = team.messages()[0]["mid"].as_str().unwrap().to_owned();
+    team.bob.ok(&["react", "alerts", &mid, "✅"]);
+    team.wait_for_states(&["acknowledged"]);
+
+    let remove = ["react", "alerts", &mid, "✅", "--remove"];
+    assert_eq!(team.cid.ok(&remove)[0]["type"], "reaction-removed");
+    for (user, expected) in [(&team.cid, "found no ✅ of yours"), (&team.bob, "removed your ✅")]
+    {
+        let output = user.run_with_input(&remove, b"");
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success() && text.starts_with(expected), "{text}");
+    }
+    team.wait_for_states(&["firing"]);
+}
+
+#[test]
 fn banned_user_on_call_cannot_acknowledge() {
     let team = Team::new(1);
     let terminal = Terminal::start(&team.bob);

@@ -156,12 +156,31 @@ pub async fn run(context: &CommandContext, command: &MessageCommand) -> Result<(
         }
         MessageCommand::React { message: message_args, emoji, remove, clear } => {
             let (chat, message) = message_args.connect_and_find(context).await?;
+
+            // These only decide the wording. A removal is sent even if there are none, because the
+            // server may have received a reaction since the message was read.
+            let mut reactions = message.reactions.iter().filter(|reaction| {
+                parse_emoji(&reaction.emoji).as_ref().unwrap_or(&reaction.emoji) == emoji
+            });
             let (kind, phrase) = if *clear {
                 chat.clear_reaction(message.id(), emoji).await?;
-                ("reaction-removed", format!("removed every {emoji} from"))
+                let phrase = if reactions.next().is_some() {
+                    format!("removed every {emoji} from")
+                } else {
+                    format!("found no {emoji} on")
+                };
+                ("reaction-removed", phrase)
             } else if *remove {
                 chat.remove_reaction(message.id(), emoji).await?;
-                ("reaction-removed", format!("removed your {emoji} from"))
+                let me = chat.state().account;
+                let had_reacted =
+                    reactions.any(|reaction| me.is_some_and(|me| reaction.includes(me)));
+                let phrase = if had_reacted {
+                    format!("removed your {emoji} from")
+                } else {
+                    format!("found no {emoji} of yours on")
+                };
+                ("reaction-removed", phrase)
             } else {
                 chat.react(message.id(), emoji).await?;
                 ("reacted", format!("reacted with {emoji} to"))
