@@ -294,7 +294,9 @@ fn alert_is_open_again_once_its_acknowledgement_is_erased_with_an_account() {
     wait_for_open(0);
 
     let deleted = team.ann.run_with_input(&["delete-account", "bob", "--messages", "--yes"], b"");
-    assert!(String::from_utf8_lossy(&deleted.stderr).contains("will no longer reach them"));
+    let warnings = String::from_utf8_lossy(&deleted.stderr);
+    assert!(warnings.contains("will no longer reach them"), "{warnings}");
+    assert!(warnings.contains("only bob has acknowledged will reopen"), "{warnings}");
     team.wait_for_states(&["firing"]);
     wait_for_open(1);
 

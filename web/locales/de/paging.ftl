@@ -51,6 +51,7 @@ paging-open-alerts = Offene Alarme: { $count }
 paging-warn-you = Du hast in { $room } Bereitschaft. Die Alarme erreichen dich nur, solange du dort Mitglied bist.
 paging-warn-on-call = { $nick } hat in { $room } Bereitschaft. Die Alarme erreichen diese Person nur, solange sie dort aktives Mitglied ist.
 paging-warn-creator = { $nick } hat den Webhook { $id } erstellt, der @{ $group } alarmiert. Er ist pausiert, solange diese Person nicht schreiben darf. Erstelle deshalb einen neuen.
+paging-warn-reopens = Nicht behobene Alarme, die nur { $nick } bestätigt hat, werden wieder geöffnet und können erneut alarmieren.
 paging-reach-ntfy = { $name }: über ntfy
 paging-reach-push = { $name }: über eine Browser-Benachrichtigung
 paging-reach-session = { $name }: nur solange verbunden

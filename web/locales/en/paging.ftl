@@ -51,6 +51,7 @@ paging-open-alerts = Open alerts: { $count }
 paging-warn-you = You are on call in { $room }. Its pages reach you only while you are a member of it.
 paging-warn-on-call = { $nick } is on call in { $room }. Its pages reach them only while they are an active member of it.
 paging-warn-creator = { $nick } created the webhook { $id }, which pages @{ $group }. It is paused while they can't post, so create a new one.
+paging-warn-reopens = Unresolved alerts that only { $nick } has acknowledged will reopen, and can page again.
 paging-reach-ntfy = { $name }: by ntfy
 paging-reach-push = { $name }: by a browser’s notification
 paging-reach-session = { $name }: only while connected

@@ -51,6 +51,7 @@ paging-open-alerts = Alertas abiertas: { $count }
 paging-warn-you = Estás de guardia en { $room }. Sus avisos solo te llegan mientras seas miembro de la sala.
 paging-warn-on-call = { $nick } está de guardia en { $room }. Sus avisos solo le llegan mientras sea miembro activo de la sala.
 paging-warn-creator = { $nick } creó el webhook { $id }, que avisa a @{ $group }. Queda en pausa mientras no pueda publicar, así que crea uno nuevo.
+paging-warn-reopens = Las alertas sin resolver que solo { $nick } ha confirmado se reabrirán y pueden volver a avisar.
 paging-reach-ntfy = { $name }: por ntfy
 paging-reach-push = { $name }: por una notificación del navegador
 paging-reach-session = { $name }: solo mientras tenga conexión

@@ -51,6 +51,7 @@ paging-open-alerts = Alertes ouvertes : { $count }
 paging-warn-you = Vous êtes d’astreinte dans { $room }. Ses alertes ne vous parviennent que tant que vous en êtes membre.
 paging-warn-on-call = { $nick } est d’astreinte dans { $room }. Ses alertes ne lui parviennent que tant que cette personne en est un membre actif.
 paging-warn-creator = { $nick } a créé le webhook { $id }, qui alerte @{ $group }. Il est en pause tant que cette personne ne peut pas publier. Créez-en donc un nouveau.
+paging-warn-reopens = Les alertes non résolues que personne d’autre que { $nick } n’a confirmées seront rouvertes et pourront de nouveau sonner.
 paging-reach-ntfy = { $name } : par ntfy
 paging-reach-push = { $name } : par une notification du navigateur
 paging-reach-session = { $name } : seulement en ligne

@@ -51,6 +51,7 @@ paging-open-alerts = 未対応のアラート: { $count }
 paging-warn-you = あなたは { $room } のオンコール担当です。呼び出しが届くのは、このルームのメンバーである間だけです。
 paging-warn-on-call = { $nick } は { $room } のオンコール担当です。呼び出しが届くのは、このルームの有効なメンバーである間だけです。
 paging-warn-creator = { $nick } は @{ $group } を呼び出す Webhook { $id } の作成者です。作成者が投稿できない間は一時停止されるため、新しく作成してください。
+paging-warn-reopens = { $nick } だけが確認した未解決のアラートは未対応に戻り、再び呼び出しが行われることがあります。
 paging-reach-ntfy = { $name }: ntfy
 paging-reach-push = { $name }: ブラウザーの通知
 paging-reach-session = { $name }: 接続中のみ

@@ -60,5 +60,14 @@ pub(crate) fn about(
             ));
         }
     }
+
+    // Anyone who can post in a room can have acknowledged its alerts, whether or not they are on call.
+    if departure.kind == DepartureKind::Erasure && !webhooks.is_empty() {
+        warnings.push(tr!(
+            "paging-warn-reopens",
+            "Unresolved alerts that only {nick} has acknowledged will reopen, and can page again.",
+            nick
+        ));
+    }
     warnings
 }

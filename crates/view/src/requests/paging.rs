@@ -48,4 +48,6 @@ pub(crate) enum DepartureKind {
     ReadOnly,
     /// The user is kicked, banned, suspended or deleted, which has both effects.
     Removal,
+    /// The user is deleted with their messages and reactions, which also reopens alerts.
+    Erasure,
 }

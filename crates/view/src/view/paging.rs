@@ -47,10 +47,14 @@ impl View {
             ParsedInput::Moderation(ModerationCommand::Quiet(nick, Switch::On)) => {
                 self.check_departure_from(conv, nick, DepartureKind::ReadOnly);
             }
-            ParsedInput::Suspend(nick, _) => self.check_removal_from_chat(nick.clone()),
+            ParsedInput::Suspend(nick, _) => {
+                self.check_departure_from_chat(nick.clone(), DepartureKind::Removal)
+            }
             ParsedInput::Account(AccountCommand::Delete(deletion)) => {
                 let nick = deletion.nick.as_deref().unwrap_or(self.session.my_name()).to_owned();
-                self.check_removal_from_chat(nick);
+                let kind =
+                    if deletion.messages { DepartureKind::Erasure } else { DepartureKind::Removal };
+                self.check_departure_from_chat(nick, kind);
             }
             _ => {}
         }
@@ -71,8 +75,8 @@ impl View {
         }
     }
 
-    fn check_removal_from_chat(&mut self, nick: String) {
-        self.check_departure(Departure { nick, room: None, kind: DepartureKind::Removal });
+    fn check_departure_from_chat(&mut self, nick: String, kind: DepartureKind) {
+        self.check_departure(Departure { nick, room: None, kind });
     }
 
     /// This must precede the request for the change itself, after which the user may no longer be

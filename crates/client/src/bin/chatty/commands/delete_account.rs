@@ -69,6 +69,10 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     // Warn if alerts depend on this user, for example because they are on call in some room.
     let any_room = None;
     super::paging::warn_before_removing(chat, &nick, any_room).await;
+    if *deletes_messages {
+        super::paging::warn_before_erasing(chat, &nick).await;
+    }
+
     let is_confirmed = *skips_confirmation || confirm(warning, "Delete it?").await?;
     if !is_confirmed {
         return Err(Trouble::Say("nothing was deleted".into()));

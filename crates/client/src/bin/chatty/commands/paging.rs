@@ -361,6 +361,16 @@ pub async fn warn_before_removing(chat: &Chat, nick: &str, room: Option<&str>) {
     warn_before_leaving(chat, nick, room).await;
 }
 
+/// Warns that deleting a user's reactions reopens alerts. Anyone who can post in a room can have
+/// acknowledged its alerts, so this doesn't depend on whether they are on call.
+pub async fn warn_before_erasing(chat: &Chat, nick: &str) {
+    if !webhooks(chat).await.is_empty() {
+        warn(&format!(
+            "unresolved alerts that only {nick} has acknowledged will reopen, and can page again."
+        ));
+    }
+}
+
 /// Warns if this session's user is on call, and no page would reach their phone.
 pub async fn warn_if_unreachable(chat: &Chat) {
     let own_nick = chat.state().nick;

@@ -371,3 +371,12 @@ fn page_says_how_many_alerts_are_open() {
     assert_eq!(count_in_timeline(&on_call.team, BOB, "Open alerts in deck: 3"), 1);
     assert_eq!(count_in_timeline(&on_call.team, BOB, "Open alerts in deck: 5"), 1);
 }
+
+#[test]
+fn deleting_the_messages_of_a_user_warns_that_alerts_reopen() {
+    for (command, expected) in [("/delete-account bob", 0), ("/delete-account bob --messages", 1)] {
+        let mut team = OnCall::new().team;
+        team.types(ANN, command);
+        assert_eq!(count_in_timeline(&team, ANN, "will reopen"), expected, "{command}");
+    }
+}
