@@ -47,6 +47,11 @@ use crate::translation::translate;
 /// How often the settings are loaded while an open alert is on screen. Servers don't report who can
 /// be reached, and that decides whether the alert has been escalated.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(15);
+/// The same while an alert is new. A server then finds out whether its first page gets through, and
+/// pages the fallback early if it doesn't.
+const NEW_ALERT_REFRESH_INTERVAL: Duration = Duration::from_secs(3);
+/// For this long after it has fired, an alert is new.
+const NEW_ALERT_MS: u64 = 60_000;
 
 /// The part of the view that is about paging.
 #[derive(Clone, Debug, Default)]
@@ -55,9 +60,10 @@ pub(crate) struct Paging {
     state: PagingState,
     /// When the settings arrived, in Unix milliseconds.
     loaded_ms: Option<u64>,
-    /// The earliest time at which an alert on screen makes the settings load again.
-    refresh_at: Time,
-    shows_open_alert: bool,
+    /// When an alert on screen last made the settings load, or `None` if they are outdated.
+    refreshed_at: Option<Time>,
+    /// When they load again, if an open alert is on screen.
+    refresh_at: Option<Time>,
     /// Whether the front end itself shows that the user's phone gets no pages. If not, the view adds
     /// a note to the timeline.
     pub(crate) has_banner: bool,
@@ -76,19 +82,33 @@ impl Paging {
     }
 
     pub(crate) fn deadline(&self) -> Option<Time> {
-        let refresh_at = self.shows_open_alert.then_some(self.refresh_at);
-        refresh_at.into_iter().chain(self.notified.deadline()).min()
+        self.refresh_at.into_iter().chain(self.notified.deadline()).min()
     }
 
-    /// Sends the background requests that are due.
-    pub(crate) fn advance(&mut self, shows_open_alert: bool, session: &mut Session) {
+    /// Sends the background requests that are due. `newest_fired_ms` is when the newest open alert
+    /// on screen fired, if there is one.
+    pub(crate) fn advance(&mut self, newest_fired_ms: Option<u64>, session: &mut Session) {
         self.notified.advance(session);
 
-        self.shows_open_alert = shows_open_alert && session.server_minor().is_some();
-        if self.shows_open_alert && self.refresh_at <= session.now() {
-            self.refresh_at = session.now() + REFRESH_INTERVAL;
+        self.refresh_at = None;
+        let Some(fired_ms) = newest_fired_ms else { return };
+        if session.server_minor().is_none() {
+            return;
+        }
+
+        let is_new = session.clock_ms().saturating_sub(fired_ms) < NEW_ALERT_MS;
+        let interval = if is_new { NEW_ALERT_REFRESH_INTERVAL } else { REFRESH_INTERVAL };
+        let now = session.now();
+        if self.refreshed_at.is_none_or(|refreshed_at| refreshed_at + interval <= now) {
+            self.refreshed_at = Some(now);
             session.load(&GetPaging::default());
         }
+        self.refresh_at = self.refreshed_at.map(|refreshed_at| refreshed_at + interval);
+    }
+
+    /// Makes an open alert on screen load the settings at once.
+    pub(crate) const fn on_groups_changed(&mut self) {
+        self.refreshed_at = None;
     }
 
     /// Forgets what belongs to the account.

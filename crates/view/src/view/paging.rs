@@ -9,7 +9,6 @@ use chatty_protocol::features::room::paging::{GetPaging, WATCH_PAGES_SINCE, Watc
 use super::View;
 use crate::commands::grammar::ParsedInput;
 use crate::commands::moderation::ModerationCommand;
-use crate::conversations::timeline::RawEntry;
 use crate::model::{ConversationId, EntryKind};
 use crate::paging::{silence, warnings};
 use crate::requests::RequestPurpose;
@@ -31,10 +30,12 @@ impl View {
     /// Sends the background requests about paging that are due.
     pub(super) fn advance_paging(&mut self) {
         let in_sight = self.conversation_in_sight().and_then(|conv| self.conversations.get(&conv));
-        let shows_open_alert = in_sight.is_some_and(|conversation| {
-            self.attention.screen.entries(conversation).any(RawEntry::is_open_alert)
+        let newest_fired_ms = in_sight.and_then(|conversation| {
+            let shown = self.attention.screen.entries(conversation);
+            let open = shown.filter(|entry| entry.is_open_alert());
+            open.filter_map(|entry| entry.alert.as_ref().map(|alert| alert.fired_ms)).max()
         });
-        self.paging.advance(shows_open_alert, &mut self.session);
+        self.paging.advance(newest_fired_ms, &mut self.session);
     }
 
     /// Has the user warned if a command that is about to run in `conv` affects paging.

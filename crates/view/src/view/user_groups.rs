@@ -30,6 +30,7 @@ impl View {
 
         if let Some(names) = UserGroupNames::read(update) {
             self.user_groups.names = names.groups;
+            self.paging.on_groups_changed();
         } else if let Some(list) = ListUserGroups::response_in(update) {
             let groups = list.groups.into_iter().map(|group| UserGroupSummary {
                 name: group.name,

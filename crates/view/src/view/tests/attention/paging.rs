@@ -380,3 +380,26 @@ fn deleting_the_messages_of_a_user_warns_that_alerts_reopen() {
         assert_eq!(count_in_timeline(&team, ANN, "will reopen"), expected, "{command}");
     }
 }
+
+#[test]
+fn card_of_a_new_alert_soon_shows_that_the_group_is_unreachable() {
+    let mut on_call = OnCall::new();
+    on_call.fire(&[1]);
+    assert!(!on_call.watched_card().is_group_unreachable);
+
+    on_call.team.types(BOB, "/leave deck");
+    on_call.team.pass(3000);
+    assert!(on_call.alerts().remove(0).alert.unwrap().is_group_unreachable);
+}
+
+#[test]
+fn card_of_an_older_alert_follows_a_change_of_groups_at_once() {
+    let mut on_call = OnCall::new();
+    on_call.fire(&[1]);
+    on_call.team.pass(60_000);
+    assert!(!on_call.watched_card().is_group_unreachable);
+
+    let empty = UserGroupAction::Set("crew".into(), Vec::new(), None);
+    on_call.team.act(ANN, Action::UserGroups(empty));
+    assert!(on_call.alerts().remove(0).alert.unwrap().is_group_unreachable);
+}
