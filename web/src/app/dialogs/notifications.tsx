@@ -5,6 +5,7 @@ import { t, tx } from "../../i18n";
 import type { AttentionAction, DoNotDisturb, NotificationSettings, PagingState } from "../../types";
 import { Dialog } from "../components/dialog";
 import { NtfySettings } from "../paging/ntfy";
+import { SilencedWarning } from "../paging/warning";
 import { dayNumber, formatShortDay, formatTime } from "../util/time-format";
 import { localTimeZone } from "../util/time-zone";
 import { Switch } from "../components/card";
@@ -121,6 +122,7 @@ export function NotificationsDialog({ settings, paging, now, act, onClose }: Pro
           toggle={() => act({ set_silences_urgent: !silencesUrgent })}
         />
         <p>{t("notify-urgent-hint")}</p>
+        {silencesUrgent && <SilencedWarning />}
         <hr />
         <Switch
           name={t("notify-requires-at")}
@@ -129,7 +131,7 @@ export function NotificationsDialog({ settings, paging, now, act, onClose }: Pro
         />
         <p>{t("notify-requires-at-hint")}</p>
       </div>
-      <NtfySettings paging={paging} />
+      <NtfySettings paging={paging} settings={settings} />
     </Dialog>
   );
 }

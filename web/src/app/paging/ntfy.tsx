@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { locale, t } from "../../i18n";
-import type { PagingAction, PagingState } from "../../types";
+import type { NotificationSettings, PagingAction, PagingState } from "../../types";
 import { Switch } from "../components/card";
 import { Field } from "../components/request-form";
 import { useNavigation } from "../navigation";
@@ -19,7 +19,12 @@ function describeProblem({ ntfy, ntfy_failure: failure }: PagingState): string |
   return failure === "refused" ? t("ntfy-failing-refused") : t("ntfy-failing-unreachable");
 }
 
-export function NtfySettings({ paging }: { paging: PagingState }): ComponentChildren {
+interface Props {
+  paging: PagingState;
+  settings: NotificationSettings;
+}
+
+export function NtfySettings({ paging, settings }: Props): ComponentChildren {
   const { act } = useNavigation();
   const { host, has_ended: hasEnded } = paging.ntfy;
   const [url, setUrl] = useState("");
@@ -45,11 +50,13 @@ export function NtfySettings({ paging }: { paging: PagingState }): ComponentChil
   };
   const isOn = host !== null && !hasEnded;
   const problem = describeProblem(paging);
+  const isSilenced = isOn && settings.silences_urgent && settings.is_quiet;
+  const delivery = settings.silences_urgent ? "ntfy-on-unless-silenced" : "ntfy-on";
   return (
     <section class="ntfy" aria-labelledby="ntfy">
       <h3 id="ntfy">{t("ntfy-title")}</h3>
-      <p class={problem === null ? undefined : "warning"}>
-        {problem ?? (isOn ? t("ntfy-on", { host }) : t("ntfy-introduction"))}
+      <p class={problem !== null || isSilenced ? "warning" : undefined}>
+        {problem ?? (isOn ? t(delivery, { host }) : t("ntfy-introduction"))}
       </p>
       {isOpen ? (
         <form onSubmit={submit}>

@@ -1,4 +1,4 @@
-// The warning in a confirmation dialog that paging depends on a user. The view words the same for typed commands.
+// The warnings in dialogs that paging depends on a user. The view words the same for typed commands.
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
@@ -18,18 +18,21 @@ interface Props {
 
 const snapshotOf = (session: ChatSession): Snapshot => session.show({ count: 0, last: null });
 
+const isOnCall = (webhook: PagingWebhook, nick: string): boolean =>
+  [...webhook.members, ...webhook.fallback_members].some((member) => member.nick === nick);
+
 function warningsAbout(webhook: PagingWebhook, nick: string, isMe: boolean, isLeaving: boolean): string[] {
   const { id, room, group, creator, problem } = webhook;
   const warnings = [];
-  const team = [...webhook.members, ...webhook.fallback_members];
-  if (room !== null && team.some((member) => member.nick === nick))
+  if (room !== null && isOnCall(webhook, nick))
     warnings.push(isMe ? t("paging-warn-you", { room }) : t("paging-warn-on-call", { nick, room }));
   if (!isLeaving && creator === nick && problem !== "revoked")
     warnings.push(t("paging-warn-creator", { nick, id, group }));
   return warnings;
 }
 
-export function PagingWarning({ nick, room, isLeaving = false }: Props): ComponentChildren {
+/** Loads the paging webhooks, and returns the latest snapshot. */
+function useWebhooks() {
   const { session } = store;
   const [snapshot, setSnapshot] = useState(() => session && snapshotOf(session));
   useLayoutEffect(() => {
@@ -41,12 +44,32 @@ export function PagingWarning({ nick, room, isLeaving = false }: Props): Compone
     session.act({ paging: "load" });
     return session.onChange(() => setSnapshot(snapshotOf(session)));
   }, [session]);
+  return snapshot;
+}
+
+export function PagingWarning({ nick, room, isLeaving = false }: Props): ComponentChildren {
+  const snapshot = useWebhooks();
   if (!snapshot) return null;
 
   const user = nick ?? snapshot.me;
   const warnings = snapshot.paging.webhooks
     .filter((webhook) => room === undefined || webhook.room === room)
     .flatMap((webhook) => warningsAbout(webhook, user, user === snapshot.me, isLeaving));
+  return renderWarnings(warnings);
+}
+
+/** For a user who lets pauses and muting silence urgent messages. */
+export function SilencedWarning(): ComponentChildren {
+  const snapshot = useWebhooks();
+  if (!snapshot) return null;
+
+  const warnings = snapshot.paging.webhooks
+    .filter((webhook) => isOnCall(webhook, snapshot.me))
+    .flatMap(({ room }) => (room === null ? [] : [t("paging-warn-urgent-off", { room })]));
+  return renderWarnings(warnings);
+}
+
+function renderWarnings(warnings: string[]): ComponentChildren {
   return [...new Set(warnings)].map((warning) => (
     <b key={warning} class="warning paging-warning" role="alert">
       {warning}

@@ -62,3 +62,26 @@ test.each(["Suspend", "Delete account"])("%s warns that paging depends on the us
   await question.getByText("is on call in").waitFor();
   await question.getByText("created the webhook").waitFor();
 });
+
+test("silencing urgent messages warns someone on call, and ntfy no longer promises pages", async () => {
+  const page = await chatty.open();
+  const webhook: PagingWebhook = { ...WEBHOOK, members: [{ nick: "bosun", reach: "ntfy" }] };
+  await update(page, {
+    user_groups: { names: [["crew", 1]] },
+    paging: { webhooks: [webhook], ntfy: { host: "ntfy.sh" } },
+    activity: { notifications: { do_not_disturb: "on", is_quiet: true } },
+  });
+  await page.getByRole("button", { name: "profile and settings" }).click();
+  await button(page, "Do not disturb and more…").click();
+  const promise = page.getByText("Your pages and urgent messages go to");
+  const warning = page.getByText("You are on call in");
+  await promise.waitFor();
+  expect(await warning.count()).toBe(0);
+
+  await update(page, { activity: { notifications: { silences_urgent: true } } });
+
+  await sent(page, { paging: "load" });
+  await warning.waitFor();
+  await page.getByText("Nothing goes to").waitFor();
+  expect(await promise.count()).toBe(0);
+});

@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use chatty_client::Chat;
 use chatty_client::sanitize::one_line;
 use chatty_protocol::features::account::ntfy::{Ntfy, NtfyFailure, NtfyStatus};
-use chatty_protocol::features::room::paging::{OnCall, PagingProblem, PagingWebhook, Reach};
+use chatty_protocol::features::room::paging::{OnCall, PagingProblem, PagingStatus, PagingWebhook, Reach};
 use chatty_protocol::types::secret::Secret;
 use clap::Subcommand;
 use serde_json::json;
