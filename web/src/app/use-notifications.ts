@@ -6,7 +6,7 @@ import type { Action, ChatNotification, Snapshot } from "../types";
 import type { ChatSession } from "./chat-session";
 import { threadEntries } from "./messages/message-actions";
 import { clearNotifications, isNotifyingEnabled, notify, shouldOfferNotifications } from "./notifications";
-import { currentBanner, settledConversations } from "./paging/outdated";
+import { currentBanner, settledConversations, stillFollowed } from "./paging/outdated";
 import { withFullNames } from "./people/notification-names";
 import { syncPush } from "./push";
 import { parseRoute } from "./routing/route";
@@ -19,14 +19,34 @@ import { deepEqual } from "./util/deep-equal";
 /** How long the app shows a message's arrival, where the system doesn't. */
 const ALERT_MS = 6000;
 
+/** The urgent notifications that the user has not hidden. */
+interface UrgentNotifications {
+  urgent: ChatNotification | null;
+  /** Those before `urgent`, oldest first. There are no more of them than the view follows. */
+  earlier: ChatNotification[];
+}
+
 /**
  * `go` closes any dialog and performs an action. Returns whether to offer enabling notifications, and the latest urgent
- * message until it no longer waits for an acknowledgement, or the user hides it.
+ * message that still waits for an acknowledgement, and that the user has not hidden.
  */
 export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (action: Action) => void) {
   const { push, active, activity } = snapshot;
   const [hasReason, setReason] = useState(false);
-  const [urgent, setUrgent] = useState<ChatNotification | null>(null);
+  const [{ urgent, earlier }, setUrgent] = useState<UrgentNotifications>({ urgent: null, earlier: [] });
+  const addUrgent = (added: ChatNotification) => {
+    const { notified } = session.show({ count: 0, last: null }).paging;
+    setUrgent((before) => {
+      const all = before.urgent ? [...before.earlier, before.urgent] : before.earlier;
+      const others = all.filter(({ link }) => link !== added.link);
+      return { urgent: added, earlier: stillFollowed(others, notified) };
+    });
+  };
+  const removeUrgent = (removed: ChatNotification) =>
+    setUrgent((before) => ({
+      urgent: before.urgent?.link === removed.link ? null : before.urgent,
+      earlier: before.earlier.filter(({ link }) => link !== removed.link),
+    }));
   const [latest, setLatest] = useState<ChatNotification | null>(null);
   useEffect(() => {
     const timer = latest ? setTimeout(() => setLatest(null), ALERT_MS) : undefined;
@@ -55,7 +75,7 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
     const stop = session.onNotification((message) => {
       withFullNames(message, (named) => {
         notify(named, (action) => latestGo.current(action));
-        if (named.is_urgent) setUrgent(named);
+        if (named.is_urgent) addUrgent(named);
         // Unread direct messages arrive again after each reload.
         else if (!isNotifyingEnabled() && named.time_ms >= startedMs()) setLatest(named);
       });
@@ -85,7 +105,7 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
     );
   useEffect(() => {
     if (!isAcknowledged) return;
-    setUrgent(null);
+    removeUrgent(urgent);
     clearNotifications(urgent.conversation);
   }, [isAcknowledged]);
 
@@ -111,10 +131,13 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
   }, [isWanted]);
 
   const alert = latest && !deepEqual(latest.conversation, active?.id) ? latest : null;
+  const banner = currentBanner(urgent, earlier, notified);
   return {
     hasOffer: hasReason && shouldOfferNotifications(),
     alert,
-    urgent: currentBanner(urgent, notified),
-    hideUrgent: () => setUrgent(null),
+    urgent: banner,
+    hideUrgent: () => {
+      if (banner) removeUrgent(banner);
+    },
   };
 }

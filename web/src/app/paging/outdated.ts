@@ -6,11 +6,21 @@ import { deepEqual } from "../util/deep-equal";
 
 const isOver = (message: NotifiedMessage): boolean => !message.is_waiting && message.other_alerts === 0;
 
-/** What the banner should say now, or null if nothing waits any more. */
+/** The notifications whose messages the view still follows. It drops a page when its webhook sends the next. */
+export const stillFollowed = (all: ChatNotification[], notified: NotifiedMessage[]): ChatNotification[] =>
+  all.filter((urgent) => notified.some(({ link }) => link === urgent.link));
+
+/** What the banner should say now: the newest notification that still waits, if any. `earlier` has the oldest first. */
 export function currentBanner(
-  urgent: ChatNotification | null,
+  latest: ChatNotification | null,
+  earlier: ChatNotification[],
   notified: NotifiedMessage[],
 ): ChatNotification | null {
+  const banners = [...stillFollowed(earlier, notified), latest].map((urgent) => bannerOf(urgent, notified));
+  return banners.findLast((banner) => banner !== null) ?? null;
+}
+
+function bannerOf(urgent: ChatNotification | null, notified: NotifiedMessage[]): ChatNotification | null {
   const message = notified.find(({ link }) => link === urgent?.link);
   if (!urgent || !message) return urgent;
   if (isOver(message)) return null;

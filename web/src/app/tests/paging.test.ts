@@ -48,6 +48,27 @@ test("the banner says that push is turned off, and does not offer to set up ntfy
   expect(await button(page, "Set up ntfy").count()).toBe(0);
 });
 
+test("the banner of an older page returns when the newer one is over", async () => {
+  const page = await chatty.open();
+  const waiting = { is_waiting: true, other_alerts: 0 };
+  const older = { link: "message/disk", conversation: { room: "room-watch-plan" }, ...waiting };
+  const newer = { link: "message/load", conversation: { room: "room-engine-room" }, ...waiting };
+  const banner = page.locator(".urgent-banner");
+  await update(page, { paging: { notified: [older, newer] } });
+  for (const message of [older, newer]) {
+    await page.evaluate(({ link, conversation }) => {
+      window.stub.notify(conversation, { link, text: link, is_urgent: true });
+    }, message);
+    await banner.getByText(message.link).waitFor();
+  }
+
+  await update(page, { paging: { notified: [older, { ...newer, is_waiting: false }] } });
+  await banner.getByText(older.link).waitFor();
+
+  await banner.locator(".icon-button").click();
+  await banner.waitFor({ state: "detached" });
+});
+
 test.each(["Suspend", "Delete account"])("%s warns that paging depends on the user", async (action) => {
   const page = await chatty.open("/?scene=owner");
   await update(page, { user_groups: { names: [["crew", 1]] } });
