@@ -107,7 +107,7 @@ export function NtfyBanner({ paging }: { paging: PagingState }): ComponentChildr
   // While push is turned off, the server would refuse a new topic.
   const needsNewTopic = paging.ntfy.has_ended && paging.ntfy_failure !== "turned_off";
   return (
-    <div class="banner warning" role="status">
+    <div class="banner warning ntfy-banner" role="status">
       <p>{problem}</p>
       <button class="secondary" onClick={() => openDialog({ kind: "notifications" })}>
         {needsNewTopic ? t("ntfy-set-up") : t("ntfy-check")}

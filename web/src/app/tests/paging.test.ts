@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { PagingWebhook } from "../../types";
-import { button, sent, site, update } from "./helpers";
+import { PHONE, button, entriesOf, sent, site, update } from "./helpers";
 
 const chatty = await site();
 
@@ -105,4 +105,36 @@ test("silencing urgent messages warns someone on call, and ntfy no longer promis
   await warning.waitFor();
   await page.getByText("Nothing goes to").waitFor();
   expect(await promise.count()).toBe(0);
+});
+
+test("on a phone, the banners show a page's text and leave space for the conversation", async () => {
+  const page = await chatty.open("/", PHONE);
+  await update(page, { offers_password: true, paging: { ntfy: { host: "ntfy.sh", has_ended: true } } });
+  await page.locator(".offers .banner").first().waitFor();
+
+  await page.evaluate(() => {
+    const alert = { author: "prometheus (bot)", text: "Firing: db1 is down", is_urgent: true };
+    window.stub.notify({ room: "room-watch-plan" }, alert);
+  });
+
+  const text = page.locator(".urgent-banner p");
+  await text.waitFor();
+  const isWhole = (p: Element) => p.scrollWidth <= p.clientWidth && p.scrollHeight <= p.clientHeight + 2;
+  expect(await text.evaluate(isWhole)).toBe(true);
+  expect((await page.getByRole("log").boundingBox())?.y).toBeLessThan(PHONE.viewport.height / 3);
+});
+
+test("on a phone, “Mark as read” doesn't cover the last message after a jump to it", async () => {
+  const page = await chatty.open("/", PHONE);
+  await page.getByRole("log").waitFor();
+  const entry = (await entriesOf(page)).at(-1)?.id ?? 0;
+
+  await update(page, { here: { unread: 5, focus: { entry, serial: 1, is_first_unread: false } } });
+
+  const gap = async () => {
+    const floating = await button(page, "Mark as read").boundingBox();
+    const last = await page.locator(".log [data-entry]").last().boundingBox();
+    return floating && last ? floating.y - (last.y + last.height) : -1;
+  };
+  await expect.poll(gap).toBeGreaterThanOrEqual(0);
 });

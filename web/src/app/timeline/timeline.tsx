@@ -314,10 +314,10 @@ export class Timeline extends Component<Props, State> {
     const { below, isNewAbove, isLive, isHeldAbove, isHeldBelow } = this.state;
     const hasMoreBelow = below > 0 || conversation.has_unloaded_newer;
     // After a jump, the messages above it stay unread.
-    const canMarkAsRead =
-      conversation.unread > 0 && (hasMoreBelow || conversation.focus?.is_first_unread === false);
+    const hasSkippedUnread = conversation.unread > 0 && conversation.focus?.is_first_unread === false;
+    const canMarkAsRead = hasSkippedUnread || (conversation.unread > 0 && hasMoreBelow);
     return (
-      <div class="timeline">
+      <div class={hasSkippedUnread ? "timeline has-skipped-unread" : "timeline"}>
         <div
           class={isLive ? "log" : "log scrolled-up"}
           ref={this.#scroller}
