@@ -43,6 +43,8 @@ interface Prefill {
   name?: string;
   /** For `account`. */
   intent?: PasswordIntent;
+  /** For `notifications`: whether to start at the ntfy settings. */
+  isAtNtfy?: boolean;
   /** For `group`. */
   people?: Profile[];
   /** For the administration pages. */
@@ -94,6 +96,7 @@ export function ActiveDialog(props: Props) {
           {...{ now, onClose }}
           settings={activity.notifications}
           paging={snapshot.paging}
+          isAtNtfy={open.isAtNtfy ?? false}
           act={(attention) => act({ attention })}
         />
       )

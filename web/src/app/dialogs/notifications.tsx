@@ -1,6 +1,6 @@
 // When the user is notified, on all their devices: do not disturb, quiet hours, and what counts as a mention.
 
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { t, tx } from "../../i18n";
 import type { AttentionAction, DoNotDisturb, NotificationSettings, PagingState } from "../../types";
 import { Dialog } from "../components/dialog";
@@ -50,15 +50,23 @@ function pausesFrom(now: number): [string, DoNotDisturb][] {
 interface Props {
   settings: NotificationSettings;
   paging: PagingState;
+  /** Whether to start at the ntfy settings. */
+  isAtNtfy: boolean;
   now: number;
   act: (action: AttentionAction) => void;
   onClose: () => void;
 }
 
-export function NotificationsDialog({ settings, paging, now, act, onClose }: Props) {
+export function NotificationsDialog({ settings, paging, isAtNtfy, now, act, onClose }: Props) {
   const { quiet_hours: hours, requires_at: requiresAt, silences_urgent: silencesUrgent } = settings;
   const weekend = settings.weekend_quiet_hours;
   const isAllDay = weekend !== null && weekend[0] === weekend[1];
+  // The heading gets the focus, because in a field it would let the on-screen keyboard cover the form.
+  useLayoutEffect(() => {
+    const heading = isAtNtfy ? document.getElementById("ntfy") : null;
+    heading?.focus();
+    heading?.scrollIntoView({ block: "start" });
+  }, [isAtNtfy]);
   return (
     <Dialog name={t("notify-notifications")} variant="centered notifications" onClose={onClose}>
       <h2 tabIndex={-1} autofocus>

@@ -54,7 +54,9 @@ export function NtfySettings({ paging, settings }: Props): ComponentChildren {
   const delivery = settings.silences_urgent ? "ntfy-on-unless-silenced" : "ntfy-on";
   return (
     <section class="ntfy" aria-labelledby="ntfy">
-      <h3 id="ntfy">{t("ntfy-title")}</h3>
+      <h3 id="ntfy" tabIndex={-1}>
+        {t("ntfy-title")}
+      </h3>
       <p class={problem !== null || isSilenced ? "warning" : undefined}>
         {problem ?? (isOn ? t(delivery, { host }) : t("ntfy-introduction"))}
       </p>
@@ -109,7 +111,7 @@ export function NtfyBanner({ paging }: { paging: PagingState }): ComponentChildr
   return (
     <div class="banner warning ntfy-banner" role="status">
       <p>{problem}</p>
-      <button class="secondary" onClick={() => openDialog({ kind: "notifications" })}>
+      <button class="secondary" onClick={() => openDialog({ kind: "notifications", isAtNtfy: true })}>
         {needsNewTopic ? t("ntfy-set-up") : t("ntfy-check")}
       </button>
     </div>

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { PagingWebhook } from "../../types";
-import { PHONE, button, entriesOf, sent, site, update } from "./helpers";
+import { PHONE, button, entriesOf, focused, sent, site, update } from "./helpers";
 
 const chatty = await site();
 
@@ -137,4 +137,15 @@ test("on a phone, “Mark as read” doesn't cover the last message after a jump
     return floating && last ? floating.y - (last.y + last.height) : -1;
   };
   await expect.poll(gap).toBeGreaterThanOrEqual(0);
+});
+
+test("the banner about ntfy opens the notification settings at its form", async () => {
+  const page = await chatty.open("/", PHONE);
+  await update(page, { paging: { ntfy: { host: "ntfy.sh", has_ended: true } } });
+
+  await button(page, "Set up ntfy").click();
+
+  await focused(page.getByRole("heading", { name: "Pages on your phone" }));
+  const save = await button(page.locator(".ntfy"), "Save").boundingBox();
+  expect(save && save.y + save.height).toBeLessThan(PHONE.viewport.height);
 });
