@@ -483,7 +483,7 @@ registers! {
         /// register.
         paged_group(webhook: AccountId) at (cluster(), webhook.bits()) => &'a str, First;
     }
-    USER_GROUP_FALLBACK = 95 since 7, revokes Nothing, notifies [] {
+    USER_GROUP_FALLBACK = 95 since 7, revokes Nothing, notifies [Everyone] {
         /// The second group that is paged if this group leaves an alert unacknowledged.
         user_group_fallback(name: &str) at (cluster(), hash(&fold(name))) => Option<Fallback>, Last;
     }

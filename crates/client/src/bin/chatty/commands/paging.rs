@@ -15,7 +15,9 @@ use std::path::PathBuf;
 use chatty_client::Chat;
 use chatty_client::sanitize::one_line;
 use chatty_protocol::features::account::ntfy::{Ntfy, NtfyFailure, NtfyStatus};
-use chatty_protocol::features::room::paging::{OnCall, PagingProblem, PagingStatus, PagingWebhook, Reach};
+use chatty_protocol::features::room::paging::{
+    OnCall, PagingProblem, PagingStatus, PagingWebhook, Reach,
+};
 use chatty_protocol::types::secret::Secret;
 use clap::Subcommand;
 use serde_json::json;
@@ -39,7 +41,7 @@ pub enum PagingCommand {
         /// The room.
         room: String,
     },
-    /// Send your pages and urgent messages to an ntfy topic, until this device is logged out.
+    /// Send your pages and urgent messages to an ntfy topic, until this device is revoked.
     Ntfy {
         /// The topic, such as https://ntfy.example.org/a-long-random-name.
         #[allow(rustdoc::bare_urls, reason = "this is the text of --help")]
