@@ -202,7 +202,7 @@ impl Node {
 
     /// Starts to fetch everything that the linked peers have accepted so far.
     #[doc(hidden)]
-    pub fn ask_peers(&mut self, now: Now) -> PeerCheck {
+    pub fn start_peer_check(&mut self, now: Now) -> PeerCheck {
         // Every peer has the first 0 events of any log, and so answers at once. The log is made up,
         // so that a late answer to another request can't count for this one.
         let log = Log::of(Origin::at(now.wall_ms, self.rng.bits128()));

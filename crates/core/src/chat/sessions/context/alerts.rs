@@ -44,7 +44,7 @@ impl RequestContext<'_> {
         let session = self.chat.sessions.all.get_mut(&self.id)?;
 
         let earlier = session.requests.peer_check.filter(|check| !stalls.ended_after(check.began));
-        let check = earlier.unwrap_or_else(|| self.node.ask_peers(self.now));
+        let check = earlier.unwrap_or_else(|| self.node.start_peer_check(self.now));
         session.requests.peer_check = Some(check);
         if self.node.is_settled(check.event) {
             return Some(self.node.has_passed(check));
