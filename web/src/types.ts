@@ -1149,11 +1149,11 @@ link: string,
 conversation: ConversationId,
 /** Whether it still waits for an acknowledgement. */
 is_waiting: boolean,
-/** If it no longer waits: how many open alerts its page still stands for. With none, remove the notification. */
+/** How many other open alerts its page stands for. If there are none and it no longer waits, remove the notification. */
 other_alerts: number,
 };
 
-export type NtfyFailure = "refused" | "unreachable";
+export type NtfyFailure = "refused" | "unreachable" | "turned_off";
 
 export type NtfyStatus = {
 /** Its server, or `None` if there is no subscription. */
@@ -1960,7 +1960,8 @@ text: Array<TextSpan>,
 rich_text: Array<TextSpan> | null,
 /** How far the user's own message has got. It is replicated only once its file is. */
 delivery: DeliveryState,
-/** The user's change to it that no server has confirmed. Its text and reactions already include it. */
+/** The user's change to it that no server has confirmed. Its text and reactions already include it,
+ * unless it is an acknowledgement. */
 pending: PendingChange | null,
 /** Whether it mentions the user or contains one of their highlight words. */
 mentions_me: boolean,
@@ -2069,6 +2070,8 @@ acknowledged: Array<Author>,
 waiting: Array<Author>,
 /** Whether the user has yet to acknowledge it. Offer [`AttentionAction::Acknowledge`] then. */
 needs_my_acknowledgement: boolean,
+/** Whether the user has acknowledged it, but no server has confirmed that. Say so instead of offering it again. */
+is_acknowledgement_unsent: boolean,
 /** For its sender, the sites that don't have it yet. */
 missing_sites: Array<string>,
 };
