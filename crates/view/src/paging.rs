@@ -31,7 +31,7 @@ use chatty_protocol::features::room::paging::{
     GetPaging, PagingWebhook, RevokePagingWebhook, SetFallback,
 };
 use chatty_protocol::features::{Feature, FeatureUpdate as _, Query as _};
-use chatty_protocol::session::RawUpdate;
+use chatty_protocol::session::{PAGE_RESULTS_SINCE, RawUpdate};
 use chatty_protocol::time::Time;
 use chatty_protocol::types::strings::name::fold;
 
@@ -67,6 +67,8 @@ pub(crate) struct Paging {
     /// Whether the front end itself shows that the user's phone gets no pages. If not, the view adds
     /// a note to the timeline.
     pub(crate) has_banner: bool,
+    /// Whether the user has yet to be told that their ntfy subscription has ended.
+    has_unannounced_end: bool,
     pub(crate) notified: NotifiedMessages,
     pub(crate) acknowledge_all: AcknowledgeAll,
 }
@@ -123,6 +125,11 @@ impl Paging {
         conversations: &mut Conversations,
         session: &Session,
     ) {
+        if delivery.failure == Some(NtfyFailure::TurnedOff) {
+            self.has_unannounced_end = false;
+        }
+        self.announce_end(conversations, session);
+
         let previous = std::mem::replace(&mut self.state.ntfy_failure, delivery.failure);
         if previous == delivery.failure || self.has_banner {
             return;
@@ -149,7 +156,16 @@ impl Paging {
     ) {
         let has_just_ended = ntfy.has_ended && !self.state.ntfy.has_ended;
         self.state.ntfy = ntfy;
-        if has_just_ended && !self.has_banner {
+        self.has_unannounced_end |= has_just_ended && !self.has_banner;
+
+        // A newer server says next whether the reason is that push is turned off.
+        if session.server_minor().is_none_or(|minor| minor < PAGE_RESULTS_SINCE) {
+            self.announce_end(conversations, session);
+        }
+    }
+
+    fn announce_end(&mut self, conversations: &mut Conversations, session: &Session) {
+        if std::mem::take(&mut self.has_unannounced_end) {
             let text = tr!(
                 "view-ntfy-ended",
                 "Your pages no longer go to ntfy, because the login that set that up has ended or that ntfy server is no longer allowed. Run “chatty paging ntfy” again."

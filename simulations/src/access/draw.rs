@@ -232,6 +232,11 @@ impl Draw<'_> {
         nick
     }
 
+    /// The group that a webhook pages, or another one, which nothing keeps from being removed.
+    pub(super) fn group_name(&mut self) -> &'static str {
+        if self.flip() { USER_GROUP } else { "spare" }
+    }
+
     /// A name for something new. It is often one that a user, a group or a room has, so that they collide.
     pub(super) fn new_name(&mut self, prefix: &str) -> String {
         if self.one_in(4) {

@@ -529,14 +529,15 @@ generators! { d;
     // User groups.
     Lasting Administrator SetUserGroup => {
         let (members, editors) = (Some(vec![d.whom()]), d.flip().then(|| vec![d.whom()]));
-        let group = d.knowledge().state().user_group(USER_GROUP);
+        let name = d.group_name();
+        let group = d.knowledge().state().user_group(name);
         if editors.is_none() && group.is_some_and(|(_, editors)| editors.contains(&d.me)) {
             d.need = Need::Internal;
         }
         d.is_audited();
-        Self::new(USER_GROUP.into(), members, editors)
+        Self::new(name.into(), members, editors)
     };
-    Full Administrator RemoveUserGroup => Self::new(USER_GROUP.into());
+    Full Administrator RemoveUserGroup => Self::new(d.group_name().into());
     Api Internal ListUserGroups => Self::default();
 
     // Apps.

@@ -195,6 +195,10 @@ pub const GATEWAYS_FROM: u16 = 4;
 /// The first minor version that knows of sites, and corrects its clock.
 pub const SITES_FROM: u16 = 5;
 
+/// The first minor version in which servers share the results of their pushes and of their sessions'
+/// pages, and send test pages for each other.
+pub const PUSH_RECORDS_FROM: u16 = 8;
+
 /// A summary of the whole files that a server has in a range of file keys. If the receiver's files
 /// in that range have the same hash, the sender need not list them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

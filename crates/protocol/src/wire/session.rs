@@ -71,6 +71,9 @@ pub const EXTENSIONS_SINCE: u16 = 7;
 /// The first minor version in which a server reports whether it has a majority, and in which
 /// clients take unreplicated restrictions along to their next server.
 pub const MAJORITY_SINCE: u16 = 8;
+/// The first minor version in which clients answer each page with a ping, and servers say whether
+/// pages get through to ntfy.
+pub const PAGE_RESULTS_SINCE: u16 = 8;
 /// The first minor version whose first token may leave out what the attach's cursor covers.
 pub const SHORT_TOKENS_SINCE: u16 = 8;
 /// The first minor version whose servers say whether they know a private room under a name.

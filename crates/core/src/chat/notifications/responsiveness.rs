@@ -13,10 +13,9 @@ use std::time::Duration;
 use crate::chat::presence::{NOTIFIED, Presence};
 use crate::types::id::{AccountId, SessionId};
 use crate::types::time::Time;
+use crate::wire::session::PAGE_RESULTS_SINCE;
 
-/// The first minor version of the protocol whose clients answer each page with a ping.
-const ANSWERS_PAGES_SINCE: u16 = 8;
-/// How long such a client has to answer a page.
+/// How long a client that answers pages with a ping has to do so.
 const PAGE_ANSWER_WAIT: Duration = Duration::from_secs(20);
 /// How long an older client may be silent after a page. It may need its timer to send a ping, and a
 /// hidden tab's timers fire only once a minute.
@@ -57,7 +56,7 @@ impl Responsiveness {
         minor: u16,
     ) {
         let page_wait =
-            if minor >= ANSWERS_PAGES_SINCE { PAGE_ANSWER_WAIT } else { PAGE_TIMER_WAIT };
+            if minor >= PAGE_RESULTS_SINCE { PAGE_ANSWER_WAIT } else { PAGE_TIMER_WAIT };
         let session = PagedSession { account, page_wait, responsive_until: None };
         self.sessions.entry(id).or_insert(session);
         self.on_request(presence, now, id);

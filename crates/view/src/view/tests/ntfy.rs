@@ -5,7 +5,10 @@ use chatty_protocol::features::account::ntfy::{NtfyDelivery, NtfyFailure, NtfySt
 use super::*;
 
 fn subscribed() -> TestFrontEnd {
-    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    let rooms = vec![listed("deck", 0, 0)];
+    let mut front_end = TestFrontEnd::before_any_server(ServerAge::Now, rooms, vec![]);
+    front_end.minor = chatty_protocol::session::PAGE_RESULTS_SINCE;
+    front_end.pass(0);
     front_end.act(Action::Open(room("deck")));
     front_end.item(NtfyStatus::new(Some("ntfy.example".into()), false, false).to_item());
     front_end

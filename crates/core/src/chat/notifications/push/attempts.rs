@@ -9,13 +9,14 @@ use chatty_protocol::features::account::ntfy::NtfyFailure;
 use super::Pushes;
 use super::backoff::is_refusal;
 use super::destination::{Destination, Revision};
-use super::notices::{Notice, RECORDS_MINOR};
+use super::notices::Notice;
 use super::records::Record;
 use crate::chat::notifications::{Context, Effect};
 use crate::node::Node;
 use crate::types::id::{AccountId, ServerName};
 use crate::types::push::{Push, PushId, PushOutcome, SubscriptionId};
 use crate::types::time::{Now, Time};
+use crate::wire::frame::PUSH_RECORDS_FROM;
 use crate::wire::frame::RawEphemeral;
 
 /// An attempt without an outcome counts as failed after this long. The driver gives up much sooner,
@@ -216,7 +217,7 @@ impl Pushes {
                 let is_sender_old = node
                     .links
                     .values()
-                    .any(|peer| peer.slot == *sender && peer.minor < RECORDS_MINOR);
+                    .any(|peer| peer.slot == *sender && peer.minor < PUSH_RECORDS_FROM);
                 if !is_sender_old {
                     return Vec::new();
                 }

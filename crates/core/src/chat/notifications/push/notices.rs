@@ -31,10 +31,6 @@ use crate::wire::frame::RawEphemeral;
 /// the user whose subscription the notice is about.
 pub(crate) const PUSH_EVENT: u16 = 8;
 
-/// The first version of the server protocol in which servers send [`Notice::Attempted`], report the
-/// pages that their sessions have received, and send tests for each other.
-pub(super) const RECORDS_MINOR: u16 = 8;
-
 /// The maximum number of notices. Beyond it, those that expire first are dropped.
 const NOTICES_MAX: usize = 50_000;
 

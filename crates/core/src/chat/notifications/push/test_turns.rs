@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use super::destination::{Destination, Revision};
-use super::notices::{Notice, RECORDS_MINOR};
+use super::notices::Notice;
 use super::test_pushes::{TestId, TestOutcome};
 use super::{IN_FLIGHT_MAX, Pushes, responsive_peers};
 use crate::chat::notifications::{Context, Effect};
@@ -17,6 +17,7 @@ use crate::node::Node;
 use crate::text;
 use crate::types::id::{Origin, RequestId, SessionId};
 use crate::types::time::{Now, Time};
+use crate::wire::frame::PUSH_RECORDS_FROM;
 use crate::wire::session::ErrorReason;
 
 /// How long a server may take before the next one tries too. Without a route, an attempt can hang
@@ -70,7 +71,7 @@ impl RunningTest {
 /// The linked servers that can be asked to send a test.
 fn helpers(node: &Node) -> Vec<Origin> {
     let capable = node.links.values().filter(|peer| {
-        peer.minor >= RECORDS_MINOR && responsive_peers(node).any(|name| *name == peer.slot)
+        peer.minor >= PUSH_RECORDS_FROM && responsive_peers(node).any(|name| *name == peer.slot)
     });
     capable.map(|peer| peer.origin).collect()
 }

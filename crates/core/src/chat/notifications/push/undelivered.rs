@@ -7,13 +7,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Pushes;
-use super::notices::{RECORDS_MINOR, SentPage};
+use super::notices::SentPage;
 use super::on_call::OnCallTeam;
 use super::open_alerts::{OpenAlert, Source};
 use crate::chat::features::room::paging::Reach;
 use crate::chat::notifications::Context;
 use crate::node::Node;
 use crate::types::id::{AccountId, Origin};
+use crate::wire::frame::PUSH_RECORDS_FROM;
 
 /// How long an alert may be without a page. That allows for the minute between two pages, and for
 /// a second server's turn.
@@ -68,7 +69,7 @@ impl Pushes {
         now_ms: u64,
         source: Source<'_>,
     ) -> bool {
-        if node.links.values().all(|peer| peer.minor >= RECORDS_MINOR) {
+        if node.links.values().all(|peer| peer.minor >= PUSH_RECORDS_FROM) {
             return false;
         }
         let team = OnCallTeam::in_context(context, self, now_ms, source);
