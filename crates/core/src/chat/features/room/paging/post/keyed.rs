@@ -1,7 +1,7 @@
 //! Decides what the report of a *keyed* alert does to its messages.
 //!
 //! A keyed alert has no start time. It gets a new message when it fires after a resolution, or with
-//! labels that none of its ongoing messages has, because a key can stand for a group of alerts. A
+//! other labels than its newest ongoing message, because a key can stand for a group of alerts. A
 //! resolution ends all of its messages.
 
 use super::reports::{ReportApplier, ReportError};
@@ -54,17 +54,16 @@ impl ReportApplier<'_, '_> {
         }
     }
 
-    /// Posts a new message for a key, unless one of its `messages` is about the same outage.
+    /// Posts a new message for a key, unless the newest of its ongoing `messages` has these labels.
     fn fire_key(&mut self, report: &Report, messages: &[&StoredAlert]) -> Result<(), ReportError> {
         let now_ms = self.writer.now_ms();
         let resolved_ms = messages.iter().filter_map(|stored| stored.report()?.resolved_ms).max();
 
-        let ongoing: Vec<&StoredAlert> = messages
-            .iter()
-            .copied()
-            .filter(|stored| is_ongoing(stored, resolved_ms, now_ms))
-            .collect();
-        if let Some(stored) = ongoing.iter().rfind(|stored| stored.fires_with(&report.labels)) {
+        // An older message with the same labels doesn't count: an alert has rejoined the group.
+        let ongoing =
+            messages.iter().copied().filter(|stored| is_ongoing(stored, resolved_ms, now_ms));
+        let newest = ongoing.max_by_key(|stored| stored.started_ms());
+        if let Some(stored) = newest.filter(|stored| stored.fires_with(&report.labels)) {
             return self.repeat(stored);
         }
 
@@ -84,7 +83,6 @@ impl ReportApplier<'_, '_> {
 
         // Ending the oldest messages again and again would keep the fallback from being paged. So
         // while the newest one still pages, it shows the report.
-        let newest = ongoing.iter().max_by_key(|stored| stored.started_ms());
         if excess > 0
             && let Some(stored) = newest.filter(|stored| !stored.is_acknowledged)
         {

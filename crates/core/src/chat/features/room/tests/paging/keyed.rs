@@ -169,8 +169,8 @@ fn new_labels_get_a_new_message_and_a_resolution_ends_all() {
     let mut setup = Setup::new();
     setup.fire_with_label(1);
     setup.acknowledge();
-    for value in [2, 1, 2] {
-        setup.fire_with_label(value);
+    for _ in 0..2 {
+        setup.fire_with_label(2);
         assert_eq!(setup.alerts(), [(Acknowledged, 1), (Firing, 0)]);
     }
 
@@ -190,9 +190,23 @@ fn ever_new_labels_keep_paging_with_a_bounded_number_of_messages() {
     // The end of the oldest message ends no other, so the second report is a repeat.
     setup.acknowledge();
     setup.fire_with_label(20);
-    setup.fire_with_label(1);
+    setup.fire_with_label(20);
     let mut expected = vec![(Resolved, 1)];
     expected.extend([(Acknowledged, 1); 15]);
     expected.push((Firing, 0));
     assert_eq!(setup.alerts(), expected);
+}
+
+#[test]
+fn labels_of_an_older_acknowledged_message_page_again() {
+    let mut setup = Setup::new();
+    let mut expected = Vec::new();
+    for value in [1, 2, 1, 2] {
+        setup.fire_with_label(value);
+        expected.push((Firing, 0));
+        assert_eq!(setup.alerts(), expected);
+
+        setup.acknowledge();
+        expected.fill((Acknowledged, 1));
+    }
 }
