@@ -35,20 +35,15 @@ impl ReportApplier<'_, '_> {
         }
     }
 
-    /// If a resolution and a firing report have both waited during a stall, the second may be about
-    /// a new outage, which an acknowledgement from before the stall must not hide.
+    /// If the order of a resolution and a firing report is unknown, the second may be about a new
+    /// outage, which an earlier acknowledgement must not hide.
     fn revive_if_unordered(&mut self, report: &Report, messages: &[&StoredAlert]) {
-        let Some(wait) = self.wait else { return };
-        if !self.has_news(report, News::FiringWaited)
-            || !self.has_news(report, News::ResolutionWaited)
-        {
-            return;
-        }
+        let have_both_waited = self.wait.is_some()
+            && self.has_news(report, News::FiringWaited)
+            && self.has_news(report, News::ResolutionWaited);
+        let is_unordered = have_both_waited || self.may_end_newer_outage(report);
 
-        let age_ms = u64::try_from(wait.age.as_millis()).unwrap_or(u64::MAX);
-        let began_ms = self.writer.now_ms().saturating_sub(age_ms);
-        let earlier = messages.iter().filter(|stored| stored.started_ms() <= Some(began_ms));
-        if let Some(stored) = earlier.max_by_key(|stored| stored.started_ms()) {
+        if is_unordered && let Some(stored) = newest_of(messages) {
             let now = self.writer.now.time;
             self.writer.chat.alert_posts.revived.add(now, stored.message, report.fingerprint);
         }
@@ -153,6 +148,11 @@ impl ReportApplier<'_, '_> {
         self.writer.post(&self.template, report, mid)?;
         Ok(())
     }
+}
+
+/// The one of a key's `messages` that started last.
+fn newest_of<'a>(messages: &[&'a StoredAlert]) -> Option<&'a StoredAlert> {
+    messages.iter().copied().max_by_key(|stored| stored.started_ms())
 }
 
 /// The start for a new message of a key. It follows every start and resolution of the key's

@@ -156,12 +156,16 @@ impl ReportApplier<'_, '_> {
     /// Refuses to change an alert if the report may be obsolete. After a short stall, that is only
     /// so for the resolution of an alert that has fired since: in doubt, firing wins.
     pub(super) fn require_current(&self, report: &Report) -> Result<(), ReportError> {
-        let may_end_newer_outage =
-            self.wait.is_some() && report.is_resolved() && self.has_news(report, News::Fired);
-        if self.has_waited_long() || may_end_newer_outage {
+        if self.has_waited_long() || self.may_end_newer_outage(report) {
             return Err(ReportError::MaybeAbandoned);
         }
         Ok(())
+    }
+
+    /// Whether this is a resolution that may have been sent before its alert last fired.
+    pub(super) fn may_end_newer_outage(&self, report: &Report) -> bool {
+        let has_fired_since_stall = self.wait.is_some() && self.has_news(report, News::Fired);
+        report.is_resolved() && has_fired_since_stall
     }
 
     pub(super) fn has_waited_long(&self) -> bool {

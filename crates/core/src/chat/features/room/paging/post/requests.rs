@@ -204,7 +204,7 @@ fn wait_during_stall(context: &RequestContext<'_>) -> Option<Wait> {
     if bug!(StaleReportApplied) {
         return None;
     }
-    context.alert_posts().stalls.wait_of_session(context.now.time, context.session_began())
+    context.alert_posts().stalls.wait_of_session(context.session_began())
 }
 
 /// A refusal after which senders retry, because it becomes HTTP 503.

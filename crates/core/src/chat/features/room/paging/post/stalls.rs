@@ -53,8 +53,6 @@ pub(super) enum News {
 #[derive(Clone, Copy)]
 pub(super) struct Wait {
     pub(super) is_long: bool,
-    /// How long ago the server missed its first deadline.
-    pub(super) age: Duration,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -142,11 +140,11 @@ impl Stalls {
     }
 
     /// Returns `None` if a session began well after any stall.
-    pub(super) fn wait_of_session(&self, now: Time, session_began: Time) -> Option<Wait> {
+    pub(super) fn wait_of_session(&self, session_began: Time) -> Option<Wait> {
         let stall = self.latest.as_ref()?;
         let is_long = stall.has_long_backlog(session_began);
         let may_have_waited = is_long || session_began <= stall.ended + SHORT_BACKLOG_PERIOD;
-        may_have_waited.then_some(Wait { is_long, age: now.since(stall.missed) })
+        may_have_waited.then_some(Wait { is_long })
     }
 
     /// Whether a request may still wait for what the server has missed during a stall.

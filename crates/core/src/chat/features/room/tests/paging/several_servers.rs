@@ -346,3 +346,19 @@ fn firing_wins_over_a_resolution_that_waited_in_the_same_stall() {
         assert_eq!(setup.states(), expected);
     }
 }
+
+#[test]
+fn acknowledged_key_pages_again_if_it_fired_elsewhere_while_its_resolution_waited() {
+    for frozen_ms in [4000, 12_000] {
+        let mut setup = Setup::new();
+        let fire = setup.keyed(firing(1));
+        let resolve = setup.keyed(resolved(1));
+        setup.succeeds(0, &fire);
+        setup.acknowledge();
+
+        let frozen = setup.freeze_for(frozen_ms);
+        setup.succeeds(0, &fire);
+        assert_must_retry(&setup.thaw_with(frozen, &resolve, true));
+        assert_eq!(setup.states(), [Resolved, Firing], "frozen for {frozen_ms} ms");
+    }
+}
