@@ -3,6 +3,8 @@
 //! An alert with a start time keeps its message when it is resolved and then fires again with the
 //! same start. `keyed.rs` has the rules for alerts without a start time.
 
+use std::time::Duration;
+
 use super::budgets::Budget;
 use super::ids::AlertIds;
 use super::stalls::{News, Wait};
@@ -38,6 +40,8 @@ pub(super) struct ReportApplier<'a, 'b> {
     pub(super) may_be_outdated: bool,
     /// The stall during which the request may have waited.
     pub(super) wait: Option<Wait>,
+    /// The time since the request arrived.
+    pub(super) request_age: Duration,
 }
 
 impl ReportApplier<'_, '_> {
@@ -165,7 +169,13 @@ impl ReportApplier<'_, '_> {
     /// Whether this is a resolution that may have been sent before its alert last fired.
     pub(super) fn may_end_newer_outage(&self, report: &Report) -> bool {
         let has_fired_since_stall = self.wait.is_some() && self.has_news(report, News::Fired);
-        report.is_resolved() && has_fired_since_stall
+
+        let alert = (self.template.webhook.account, report.fingerprint);
+        let repeats = &self.writer.chat.alert_posts.peer_repeats;
+        let has_fired_elsewhere =
+            repeats.is_concurrent(self.writer.now.time, alert, self.request_age);
+
+        report.is_resolved() && (has_fired_since_stall || has_fired_elsewhere)
     }
 
     pub(super) fn has_waited_long(&self) -> bool {

@@ -159,10 +159,12 @@ impl Delivery<'_> {
         let Self { webhook, group, reports, kind } = self;
         let account = webhook.account;
         let may_be_outdated = may_be_outdated && !bug!(AlertStateAssumed);
+        let request_age = context.request_age();
 
         let errors: Vec<ReportError> = context.write_alerts(|writer| {
             let template = AlertTemplate::new(writer.chat, writer.now_ms(), webhook, group);
-            let mut applier = ReportApplier { writer, template, candidates, may_be_outdated, wait };
+            let mut applier =
+                ReportApplier { writer, template, candidates, may_be_outdated, wait, request_age };
             let results = reports.iter().map(|report| match kind {
                 AlertKind::Derived => applier.apply(report),
                 AlertKind::Keyed => applier.apply_keyed(report),

@@ -362,3 +362,33 @@ fn acknowledged_key_pages_again_if_it_fired_elsewhere_while_its_resolution_waite
         assert_eq!(setup.states(), [Resolved, Firing], "frozen for {frozen_ms} ms");
     }
 }
+
+#[test]
+fn resolution_is_refused_only_if_it_arrives_together_with_a_repeat_from_another_server() {
+    for pause_ms in [0, 2000] {
+        let mut setup = Setup::new();
+        let fire = setup.keyed(firing(1));
+        let resolve = setup.keyed(resolved(1));
+        setup.succeeds(0, &fire);
+        setup.acknowledge();
+
+        // Without an answer from every server, the first one stores the report as a repeat.
+        setup.cluster.isolate_third();
+        setup.cluster.pass(10_000);
+        setup.succeeds(0, &fire);
+        setup.cluster.pass(pause_ms);
+
+        let sender = setup.start(1, &resolve);
+        setup.cluster.pass(100);
+        let response = setup.response(&sender);
+        setup.cluster.heal();
+
+        if pause_ms == 0 {
+            assert_must_retry(&response);
+            assert_eq!(setup.states(), [Resolved, Firing]);
+        } else {
+            assert_eq!(response, "done");
+            assert_eq!(setup.states(), [Resolved]);
+        }
+    }
+}
