@@ -4,9 +4,11 @@
 use std::time::Duration;
 
 use super::RequestContext;
+use crate::chat::Chat;
 use crate::chat::features::room::paging::LossCause;
 use crate::chat::features::room::paging::post::AlertPosts;
 use crate::chat::features::room::paging::post::writer::AlertWriter;
+use crate::chat::sessions::messages::recent::MidLookup;
 use crate::chat::sessions::request::inbox::AlertLookup;
 use crate::types::event::Identity;
 use crate::types::id::AccountId;
@@ -103,5 +105,12 @@ impl RequestContext<'_> {
     /// Arranges for an alert that says that a webhook's alerts may be lost.
     pub(crate) fn report_lost_alerts(&mut self, webhook: AccountId, cause: LossCause) {
         self.chat.report_lost_alerts(self.node, self.now, webhook, cause);
+    }
+}
+
+impl Chat {
+    /// Whether an alert's message exists, as far as that is known without a disk read.
+    pub(crate) fn look_up_recent_id(&self, message: &Identity) -> MidLookup {
+        self.sessions.recent.mids.lookup(message)
     }
 }

@@ -5,7 +5,8 @@
 //! start, moved by whole days into the last 24 hours. An alert that starts on Monday at 9:00 and
 //! keeps firing gets a new ID, and so a new message, at about 9:00 on each following day.
 //!
-//! Keyed alerts have random IDs instead, because nothing in their reports tells two outages apart.
+//! Nothing in the reports of a keyed alert tells two outages apart. Its IDs only agree between
+//! servers that get the same report at the same time.
 
 use crate::bugs::bug;
 use crate::store::is_before_cutoff;
@@ -21,6 +22,19 @@ const SENDER_SKEW_MS: u64 = 10 * 60_000;
 pub(super) const RETRY_PERIOD_MS: u64 = 10 * 60_000;
 /// The maximum number of earlier days whose messages a resolution also marks as resolved.
 const RESOLVED_DAYS_MAX: u64 = 30;
+/// Copies of a keyed report get the same ID if they arrive in the same period of this length.
+const KEYED_PERIOD_MS: u64 = 10_000;
+
+/// The ID that every server derives for a key's new message. `previous` is the key's newest one.
+pub(super) fn shared_keyed_id(report: &Report, previous: Option<Mid>, now_ms: u64) -> Mid {
+    let key = to_bytes(&(report.fingerprint, &report.labels, report.is_resolved(), previous));
+    let hash = first_sixteen(&blake3::derive_key("chatty keyed alerts", &key).into());
+
+    // A key's IDs keep the order of its messages.
+    let period_ms = now_ms - now_ms % KEYED_PERIOD_MS;
+    let earliest_ms = previous.map_or(0, |mid| mid.unix_ms() + 1);
+    Mid::at(period_ms.max(earliest_ms), hash)
+}
 
 /// The IDs that the messages of one alert can have. An ID consists of a time and of bits that are
 /// usually random.

@@ -4,17 +4,25 @@
 //! other labels than its newest ongoing message, because a key can stand for a group of alerts. A
 //! resolution ends all of its messages.
 
+use std::time::Duration;
+
+use super::ids::shared_keyed_id;
 use super::reports::{ReportApplier, ReportError};
 use super::stalls::News;
-use super::stored::StoredAlert;
+use super::stored::{StoredAlert, message_of};
 use super::writer::EditReason;
 use crate::bugs::bug;
+use crate::chat::sessions::messages::recent::MidLookup;
+use crate::store::is_before_cutoff;
 use crate::types::alert::{AlertContent, PAGES_FOR_MS, Report};
+use crate::types::id::Mid;
 
 /// The most messages of one key that a server leaves unresolved.
 const UNRESOLVED_MAX: usize = 16;
 /// A key's resolution that follows another within this time is a retry, or a copy for another server.
 const RESOLUTION_REPEAT_MS: u64 = 60_000;
+/// How long a request keeps trying to read a message that another server has just posted.
+const UNREAD_WAIT_MAX: Duration = Duration::from_secs(1);
 
 impl ReportApplier<'_, '_> {
     /// Applies the report of a keyed alert.
@@ -85,7 +93,7 @@ impl ReportApplier<'_, '_> {
         }
 
         let started_ms = Some(next_start_ms(messages, now_ms));
-        self.post_keyed(Report { started_ms, ..report.clone() })?;
+        self.post_keyed(Report { started_ms, ..report.clone() }, messages)?;
         for stored in unresolved.into_iter().take(excess) {
             self.writer.supersede(stored)?;
         }
@@ -137,16 +145,49 @@ impl ReportApplier<'_, '_> {
         }
 
         let now_ms = Some(now_ms);
-        self.post_keyed(Report { started_ms: now_ms, resolved_ms: now_ms, ..report.clone() })
+        self.post_keyed(
+            Report { started_ms: now_ms, resolved_ms: now_ms, ..report.clone() },
+            messages,
+        )
     }
 
-    fn post_keyed(&mut self, report: Report) -> Result<(), ReportError> {
+    fn post_keyed(&mut self, report: Report, messages: &[&StoredAlert]) -> Result<(), ReportError> {
+        let shared_id = self.unused_shared_id(&report, messages)?;
         self.admit_new_message(&report)?;
 
         let now_ms = self.writer.now_ms();
-        let mid = self.writer.random_id(now_ms);
+        let mid = shared_id.unwrap_or_else(|| self.writer.random_id(now_ms));
         self.writer.post(&self.template, report, mid)?;
         Ok(())
+    }
+
+    /// The ID under which the copies of a report at several servers become one message. Returns
+    /// `None` if it may be that of a message that is over: a duplicate is better than a lost page.
+    fn unused_shared_id(
+        &self,
+        report: &Report,
+        messages: &[&StoredAlert],
+    ) -> Result<Option<Mid>, ReportError> {
+        let webhook = &self.template.webhook;
+        let previous = newest_of(messages).map(|stored| stored.message.mid);
+        let mid = shared_keyed_id(report, previous, self.writer.now_ms());
+
+        let cutoff_ms = self.writer.chat.state.cutoff_ms(webhook.room);
+        if self.may_be_outdated || is_before_cutoff(mid, cutoff_ms) {
+            return Ok(None);
+        }
+
+        let message = message_of(webhook, mid);
+        let is_unread = !self.candidates.iter().any(|stored| stored.message == message);
+        match self.writer.chat.look_up_recent_id(&message) {
+            MidLookup::New if is_unread => Ok(Some(mid)),
+            // Another server's copy has arrived since the disk read. The next read shows whether
+            // it is ongoing, which makes this report a repeat.
+            MidLookup::KnownMessage(_) if is_unread && self.request_age < UNREAD_WAIT_MAX => {
+                Err(ReportError::Unread)
+            }
+            MidLookup::New | MidLookup::KnownMessage(_) | MidLookup::TooOld => Ok(None),
+        }
     }
 }
 

@@ -71,7 +71,7 @@ fn is_repeat(event: &Event) -> bool {
     event.edit().is_some_and(|edit| edit.extensions.is_streamed())
 }
 
-/// Only the message of a keyed alert has an ID that is not derived from its report.
+/// Only the message of a keyed alert has none of the [`AlertIds`] of its report.
 fn is_keyed(message: Identity, report: &Report) -> bool {
     !AlertIds::of(report, message.mid.unix_ms()).includes(message.mid)
 }

@@ -20,6 +20,8 @@ pub(super) enum ReportError {
     TooFast,
     /// The report may be obsolete, because it may have waited during a stall.
     MaybeAbandoned,
+    /// The disk read has missed a keyed alert's message. Nothing was written.
+    Unread,
     /// The event could not be appended.
     NotWritten(Refusal),
 }

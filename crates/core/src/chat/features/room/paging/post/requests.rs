@@ -173,7 +173,9 @@ impl Delivery<'_> {
         });
 
         // The session's next request waits until the linked servers have these alerts.
-        context.settle();
+        if !matches!(errors.first(), Some(ReportError::Unread)) {
+            context.settle();
+        }
 
         if errors.iter().any(|error| matches!(error, ReportError::TooFast)) {
             context.report_lost_alerts(account, LossCause::TooFast);
@@ -195,6 +197,10 @@ impl Delivery<'_> {
             Some(ReportError::TooFast) => Err(try_again("this webhook is sending too many alerts")),
             Some(ReportError::MaybeAbandoned) => {
                 Err(try_again("this server was not running, so the request may be out of date"))
+            }
+            Some(ReportError::Unread) => {
+                context.rerun_after(RECHECK_DELAY);
+                Ok(())
             }
             Some(ReportError::NotWritten(refusal)) => Err(refusal),
         }

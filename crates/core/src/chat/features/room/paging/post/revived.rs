@@ -132,7 +132,9 @@ impl Suspect {
 fn is_covered(revived: &StoredAlert, report: &Report, other: &StoredAlert, skew_ms: u64) -> bool {
     let is_successor = other.fires_with(&report.labels) && other.started_ms() > report.started_ms;
 
-    let reported_ms = revived.latest_edit.unwrap_or(revived.message.mid).unix_ms();
+    // The time in a message's own ID can be earlier than its first report.
+    let edited_ms = revived.latest_edit.map(Mid::unix_ms);
+    let reported_ms = edited_ms.max(report.started_ms).unwrap_or(0);
     let resolved_ms = other.report().and_then(|shown| shown.resolved_ms);
     is_successor || resolved_ms.is_some_and(|time_ms| time_ms > reported_ms.saturating_add(skew_ms))
 }

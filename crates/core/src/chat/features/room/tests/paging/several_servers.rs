@@ -392,3 +392,29 @@ fn resolution_is_refused_only_if_it_arrives_together_with_a_repeat_from_another_
         }
     }
 }
+
+#[test]
+fn keyed_report_to_all_servers_at_once_is_one_message_for_each_outage() {
+    let mut setup = Setup::new();
+    let fire = setup.keyed(firing(1));
+    let resolve = setup.keyed(resolved(1));
+
+    // Just after its start, a server can't tell that an ID is unused.
+    setup.cluster.pass(30_000);
+
+    let outages: [&[State]; 2] = [&[Firing], &[Resolved, Firing]];
+    for expected in outages {
+        let senders = [0, 1, THIRD].map(|server| setup.cluster.connect(server));
+        for (server, sender) in senders.iter().enumerate() {
+            let input = Input::Request(sender.session, numbered_request(1, &fire));
+            setup.cluster.servers.input(server, input);
+        }
+        setup.cluster.servers.settle();
+
+        assert_eq!(setup.states(), expected);
+        for sender in &senders {
+            assert_eq!(setup.response(sender), "done");
+        }
+        setup.succeeds(0, &resolve);
+    }
+}
