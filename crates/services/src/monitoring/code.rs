@@ -151,8 +151,8 @@ codes! {
     /// - Reported after: 10 s
     /// - What to do: Run `chatty paging status`, which says why.
     NobodyOnCall = "nobody_on_call",
-    /// A paging webhook is paused, has lost its room or its group, or is from before the keys were replaced.
-    /// - What to do: Create a new one, and run `chatty paging revoke ID`.
+    /// A paging webhook is paused, has lost its room or its group, or is from before the keys were replaced. Or a server [may have lost an alert](../operate/paging.md#limits) in the last hour, and paged nobody about that.
+    /// - What to do: Create a new webhook, and run `chatty paging revoke ID`. After a loss, check which alerts your monitoring system shows.
     PagingBroken = "paging_broken",
     /// An alert has been firing for 30 minutes, and nobody has acknowledged it.
     /// - What to do: Run `chatty paging status` to find its room.

@@ -40,5 +40,30 @@ impl Search<'_> {
             let action = "Run `chatty paging status` to find its room, and acknowledge it.";
             self.add(Code::AlertUnacknowledged, summary.into(), action).about(first_server);
         }
+
+        if host.paging.has_silent_loss {
+            self.silent_loss();
+        }
+    }
+
+    /// Reports a lost alert. Only this server knows of it, so the condition names this server.
+    fn silent_loss(&mut self) {
+        let me = self.me;
+        let summary = format!(
+            "In the last hour, {me} may have lost an alert again, and paged nobody about that."
+        );
+        let action = "Check which alerts your monitoring system shows. Then follow the advice in the paging webhook's last alert about lost alerts.";
+
+        // Of two conditions with the same code and server, only the first would be shown.
+        let broken_webhook = self
+            .found
+            .iter_mut()
+            .find(|condition| condition.code == Code::PagingBroken && condition.server == *me);
+        if let Some(condition) = broken_webhook {
+            condition.summary = format!("{} {summary}", condition.summary);
+            condition.action = format!("{} {action}", condition.action);
+        } else {
+            self.add(Code::PagingBroken, summary, action);
+        }
     }
 }

@@ -248,6 +248,27 @@ fn a_healthy_server_has_no_conditions_even_on_a_small_disk() {
 }
 
 #[test]
+fn silent_loss_names_the_server_that_knows_of_it() {
+    let on_last_server: Fault = |server, host| {
+        server.name = name("s4");
+        host.paging.has_silent_loss = true;
+    };
+    let problem = problem_after(on_last_server, "paging_broken", 0);
+    assert!(problem.server == "s4" && problem.summary.contains("s4 may have lost"), "{problem:?}");
+}
+
+#[test]
+fn silent_loss_and_broken_webhook_do_not_hide_each_other() {
+    let both: Fault = |_, host| {
+        host.paging.has_silent_loss = true;
+        host.paging.has_broken_webhook = true;
+    };
+    let problem = problem_after(both, "paging_broken", 0);
+    assert!(problem.summary.contains("is paused"), "{problem:?}");
+    assert!(problem.summary.contains("s1 may have lost"), "{problem:?}");
+}
+
+#[test]
 fn the_grace_period_restarts_after_a_recovery() {
     let (mut server, host) = healthy();
     let mut tracker = Tracker::default();

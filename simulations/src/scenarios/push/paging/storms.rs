@@ -158,9 +158,15 @@ pub(in crate::scenarios::push) fn a_lost_request_pages_once(
         team.expect_page(fingerprint, BOB, first)?;
 
         acknowledge_all(&mut team)?;
+        team.expect_states(fingerprint, &[State::Acknowledged], "after the acknowledgement")?;
+        team.world.run(1)?;
+
         (0..3).try_for_each(|server| team.post(server, &loss))?;
         team.world.run(5)?;
         team.expect_states(fingerprint, &[State::Acknowledged], "after further losses")?;
+        team.eventually(AGREED_WITHIN, "after further losses, health fails everywhere", |team| {
+            (0..3).all(|server| team.health(server).is_some_and(|health| health.has_silent_loss))
+        })?;
     }
     Ok(())
 }

@@ -184,6 +184,13 @@ impl OpenAlerts {
         self.index.find(webhook, fingerprint)
     }
 
+    /// Whether an alert certainly has an open message. If not, only the disk can tell.
+    pub(crate) fn is_known_open(&self, webhook: AccountId, fingerprint: u64) -> bool {
+        let mut messages = self.index.find(webhook, fingerprint);
+        !self.is_loading()
+            && messages.any(|message| self.open.contains(message) && !self.reads.is_unread(message))
+    }
+
     /// Whether a message was resolved when it was last read.
     pub(crate) fn is_resolved(&self, message: Identity) -> bool {
         self.index.is_resolved(message)

@@ -32,6 +32,9 @@ pub struct PagingHealth {
     pub has_unacknowledged: bool,
     /// Whether a paging webhook refuses alerts, or has lost its group.
     pub has_broken_webhook: bool,
+    /// Whether this server may have lost an alert in the last hour without paging anyone, because
+    /// that day's alert about such losses was no longer open. Other servers don't know of this.
+    pub has_silent_loss: bool,
 }
 
 /// The first problem that keeps a webhook's alerts from paging `group`, if there is any.
@@ -82,6 +85,7 @@ pub(crate) fn health(chat: &Chat, now_ms: u64) -> PagingHealth {
 
     let fired_by_ms = now_ms.saturating_sub(UNACKNOWLEDGED_MAX_MS);
     health.has_unacknowledged = chat.pushes.open_alerts.has_overdue(fired_by_ms);
+    health.has_silent_loss = chat.alert_posts.has_silent_loss(now_ms);
     health
 }
 

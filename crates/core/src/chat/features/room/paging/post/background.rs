@@ -60,6 +60,11 @@ impl AlertPosts {
         self.background.reading.is_none().then_some(due)
     }
 
+    /// Whether this server may recently have lost an alert without paging anyone about that.
+    pub(crate) fn has_silent_loss(&self, now_ms: u64) -> bool {
+        self.losses.has_silent(now_ms)
+    }
+
     /// Whether this module started the disk read with this token.
     pub(crate) fn expects(&self, token: ReadToken) -> bool {
         self.background.reading.as_ref().is_some_and(|batch| batch.token == token)
@@ -77,7 +82,7 @@ impl Chat {
         cause: LossCause,
     ) {
         let now_ms = node.clock.client_time_ms(now);
-        self.alert_posts.losses.add(Loss { webhook, cause }, now_ms);
+        self.alert_posts.losses.add(Loss { webhook, cause }, &self.pushes.open_alerts, now_ms);
         self.start_alert_batch(node, now);
     }
 
@@ -87,7 +92,8 @@ impl Chat {
         let now_ms = node.clock.client_time_ms(now);
 
         for (_room, webhook) in open_alerts.take_overflowed() {
-            self.alert_posts.losses.add(Loss { webhook, cause: LossCause::TooManyOpen }, now_ms);
+            let loss = Loss { webhook, cause: LossCause::TooManyOpen };
+            self.alert_posts.losses.add(loss, open_alerts, now_ms);
         }
         self.alert_posts.overtaken.collect(open_alerts, node.config.timing.max_skew_ms);
 
@@ -157,7 +163,7 @@ impl Batch {
     fn write(&self, writer: &mut AlertWriter<'_>, candidates: &[StoredAlert]) -> bool {
         let mut has_succeeded = true;
         for loss in &self.losses {
-            has_succeeded &= loss.post(writer, candidates).is_ok();
+            has_succeeded &= loss.post(writer, candidates, self.durable_seq).is_ok();
         }
         for message in &self.overtaken {
             has_succeeded &=

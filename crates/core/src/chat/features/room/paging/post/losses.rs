@@ -3,6 +3,9 @@
 //! There is at most one a day for each webhook and cause. Its report has no start time, so its ID
 //! is derived from the current period. Servers that post it at once therefore post one message, and
 //! looking up the IDs of the last day finds an earlier one even if it was deleted.
+//!
+//! A loss is *silent* if that day's alert is no longer open, so that nobody is paged for it. The
+//! server then fails its health check for a while.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,6 +17,7 @@ use crate::bugs::bug;
 use crate::chat::features::Refusal;
 use crate::chat::features::room::paging::LossCause;
 use crate::chat::features::room::webhooks::StoredWebhook;
+use crate::chat::notifications::push::open_alerts::OpenAlerts;
 use crate::chat::state::ReplicatedState;
 use crate::chat::{Chat, registers};
 use crate::types::alert::Report;
@@ -22,6 +26,8 @@ use crate::types::id::AccountId;
 
 /// The most losses that are remembered. There are a few causes for each of 200 webhooks.
 const LOSSES_MAX: usize = 4096;
+/// For how long a silent loss is a problem.
+const SILENT_FOR_MS: u64 = 3_600_000;
 
 /// A reason for a loss alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -37,14 +43,46 @@ pub(super) struct Losses {
     pub(super) pending: BTreeSet<Loss>,
     /// Until which Unix millisecond each loss needs no further alert. This saves disk reads.
     reported_until_ms: BTreeMap<Loss, u64>,
+    /// Until which Unix millisecond each silent loss is a problem.
+    silent_until_ms: BTreeMap<Loss, u64>,
 }
 
 impl Losses {
-    pub(super) fn add(&mut self, loss: Loss, now_ms: u64) {
-        let is_reported = self.reported_until_ms.get(&loss).is_some_and(|until| now_ms < *until);
-        if !is_reported && self.pending.len() < LOSSES_MAX && !bug!(LossUnreported) {
+    pub(super) fn add(&mut self, loss: Loss, open_alerts: &OpenAlerts, now_ms: u64) {
+        if self.reported_until_ms(loss, now_ms).is_some() {
+            if !loss.drops_alerts()
+                || open_alerts.is_known_open(loss.webhook, loss.cause.fingerprint())
+            {
+                return;
+            }
+
+            // Only the first silent loss needs a disk read, to confirm that its alert has ended.
+            if self.silent_until_ms.get(&loss).is_some_and(|until_ms| now_ms < *until_ms) {
+                self.mark_silent(loss, now_ms);
+                return;
+            }
+        }
+
+        if self.pending.len() < LOSSES_MAX && !bug!(LossUnreported) {
             self.pending.insert(loss);
         }
+    }
+
+    /// Whether there has been a silent loss in the last hour.
+    pub(super) fn has_silent(&self, now_ms: u64) -> bool {
+        self.silent_until_ms.values().any(|until_ms| now_ms < *until_ms)
+    }
+
+    /// When a loss can get its next alert, or `None` if this server knows of no recent one.
+    fn reported_until_ms(&self, loss: Loss, now_ms: u64) -> Option<u64> {
+        self.reported_until_ms.get(&loss).copied().filter(|until_ms| now_ms < *until_ms)
+    }
+
+    fn mark_silent(&mut self, loss: Loss, now_ms: u64) {
+        if self.silent_until_ms.len() >= LOSSES_MAX {
+            self.silent_until_ms.pop_first();
+        }
+        self.silent_until_ms.insert(loss, now_ms + SILENT_FOR_MS);
     }
 
     fn mark_reported(&mut self, loss: Loss, until_ms: u64) {
@@ -57,6 +95,11 @@ impl Losses {
 }
 
 impl Loss {
+    /// Whether alerts may be gone. If too many are open, all are stored, and only page later.
+    fn drops_alerts(self) -> bool {
+        self.cause != LossCause::TooManyOpen
+    }
+
     fn report(self) -> Report {
         Report {
             fingerprint: self.cause.fingerprint(),
@@ -85,21 +128,39 @@ impl Loss {
     }
 
     /// Posts the alert for this loss, unless the `candidates` include one from the last 24 hours.
+    /// They were read when this server's log was on disk up to `durable_seq`. If they are outdated,
+    /// the loss stays pending.
     pub(super) fn post(
         self,
         writer: &mut AlertWriter<'_>,
         candidates: &[StoredAlert],
+        durable_seq: u64,
     ) -> Result<(), Refusal> {
+        let writes = &writer.chat.alert_posts.recent_writes;
+        if writes.needed_seq(self.webhook, self.cause.fingerprint()) > durable_seq {
+            return Ok(());
+        }
+
         let now_ms = writer.now_ms();
         let report = self.report();
         let ids = AlertIds::of(&report, now_ms);
 
-        let earlier = candidates.iter().filter(|stored| {
-            stored.message.account == self.webhook && ids.includes(stored.message.mid)
-        });
-        let until_ms = earlier.map(|stored| posted_by_ms(stored).saturating_add(DAY_MS)).max();
-        if let Some(until_ms) = until_ms.filter(|until_ms| now_ms < *until_ms) {
-            writer.chat.alert_posts.losses.mark_reported(self, until_ms);
+        let recent: Vec<&StoredAlert> = candidates
+            .iter()
+            .filter(|stored| stored.message.account == self.webhook)
+            .filter(|stored| ids.includes(stored.message.mid) && now_ms < next_alert_ms(stored))
+            .collect();
+        let is_open =
+            recent.iter().any(|stored| stored.content.is_some() && !stored.is_acknowledged);
+
+        // The limit also holds if retention has removed the alert from the disk.
+        let losses = &mut writer.chat.alert_posts.losses;
+        let stored_until_ms = recent.into_iter().map(next_alert_ms).max();
+        if let Some(until_ms) = stored_until_ms.or_else(|| losses.reported_until_ms(self, now_ms)) {
+            losses.mark_reported(self, until_ms);
+            if !is_open && self.drops_alerts() {
+                losses.mark_silent(self, now_ms);
+            }
             return Ok(());
         }
 
@@ -111,16 +172,21 @@ impl Loss {
         let template = AlertTemplate::new(writer.chat, now_ms, webhook, group.to_owned());
 
         writer.post(&template, report, mid)?;
-        writer.chat.alert_posts.losses.mark_reported(self, now_ms + DAY_MS);
+
+        // The new alert also stands for the losses that were silent.
+        let losses = &mut writer.chat.alert_posts.losses;
+        losses.mark_reported(self, now_ms + DAY_MS);
+        losses.silent_until_ms.remove(&self);
         Ok(())
     }
 }
 
-/// The latest time at which a loss alert can have been posted, in Unix milliseconds.
-fn posted_by_ms(stored: &StoredAlert) -> u64 {
-    match &stored.content {
+/// The earliest time for the loss alert that follows this one, in Unix milliseconds.
+fn next_alert_ms(stored: &StoredAlert) -> u64 {
+    let posted_by_ms = match &stored.content {
         Some(content) => content.fired_ms,
         // Of a deleted message, only the period in its ID is known.
         None => stored.message.mid.unix_ms() + RETRY_PERIOD_MS,
-    }
+    };
+    posted_by_ms.saturating_add(DAY_MS)
 }

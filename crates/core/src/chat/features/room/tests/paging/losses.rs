@@ -14,6 +14,10 @@ impl Setup {
         self.world.pass_ms(100);
     }
 
+    fn has_silent_loss(&self) -> bool {
+        self.world.replica.paging_health(self.world.now).has_silent_loss
+    }
+
     /// The cause of each loss alert.
     fn losses(&self) -> Vec<LossCause> {
         let lines = self.lines();
@@ -59,11 +63,47 @@ fn next_alert_comes_a_day_later_even_after_a_restart_and_if_the_first_has_ended(
         setup.skip(23 * HOUR);
         setup.lose(LossCause::TooLarge);
         assert_eq!(setup.losses().len(), remaining);
+        assert!(setup.has_silent_loss());
 
         setup.skip(2 * HOUR);
         setup.lose(LossCause::TooLarge);
         assert_eq!(setup.losses().len(), remaining + 1);
     }
+}
+
+#[test]
+fn loss_after_its_alert_has_ended_fails_health_for_an_hour() {
+    let endings: [Step; 2] = [Setup::acknowledge, Setup::delete_newest];
+    for end in endings {
+        let mut setup = Setup::new();
+        setup.lose(LossCause::TooLarge);
+        setup.lose(LossCause::TooLarge);
+        end(&mut setup);
+        assert!(!setup.has_silent_loss(), "the alert was open at both losses");
+
+        for _ in 0..2 {
+            setup.lose(LossCause::TooLarge);
+            setup.skip(HOUR * 3 / 4);
+            assert!(setup.has_silent_loss());
+        }
+
+        setup.skip(HOUR / 4);
+        assert!(!setup.has_silent_loss());
+    }
+}
+
+#[test]
+fn too_many_open_alerts_are_no_silent_loss() {
+    let mut setup = Setup::new();
+    setup.lose(LossCause::TooManyOpen);
+    setup.acknowledge();
+    setup.lose(LossCause::TooManyOpen);
+    assert!(!setup.has_silent_loss());
+
+    setup.restart();
+    setup.skip(HOUR);
+    setup.lose(LossCause::TooManyOpen);
+    assert!(!setup.has_silent_loss());
 }
 
 #[test]
