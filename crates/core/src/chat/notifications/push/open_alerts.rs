@@ -152,7 +152,8 @@ impl OpenAlerts {
     }
 
     /// Whether an alert that fired by `fired_by_ms` still needs an acknowledgement. A lapsed one
-    /// needs none once a newer message of the same alert is acknowledged or resolved.
+    /// needs none once a newer message of the same alert, with the same labels, is acknowledged or
+    /// resolved.
     pub(crate) fn has_overdue(&self, fired_by_ms: u64) -> bool {
         self.index.webhooks().any(|webhook| self.index.has_overdue(webhook, fired_by_ms))
     }

@@ -11,9 +11,10 @@ use super::fair_map::{FairMap, Rank, Ranked, Tier, Webhook, webhook_of};
 use crate::chat::state::ReplicatedState;
 use crate::store::is_before_cutoff;
 use crate::types::alert::{AlertContent, PAGES_FOR_MS, State};
-use crate::types::event::Identity;
+use crate::types::event::{Identity, first_eight};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::Key;
+use crate::types::to_bytes;
 use crate::wire::session::Line;
 
 /// The most messages in the index.
@@ -49,6 +50,8 @@ enum Status {
 pub(super) struct Record {
     pub(super) key: Key,
     fingerprint: u64,
+    /// Tells apart the messages of one key that are about different problems.
+    labels_hash: u64,
     status: Status,
     pub(super) fired_ms: u64,
     /// When a server last wrote the alert's state, in Unix milliseconds.
@@ -76,6 +79,7 @@ impl Record {
         let record = Self {
             key,
             fingerprint: content.report.fingerprint,
+            labels_hash: first_eight(&blake3::hash(&to_bytes(&content.report.labels))),
             status,
             fired_ms: content.fired_ms,
             written_ms: annotations.edit.as_ref().map_or(key.hlc.ms(), |edit| edit.mid.unix_ms()),
@@ -100,7 +104,7 @@ impl Record {
             // A resolution that arrives late may be about a previous outage.
             Status::Resolved(resolved_ms) => resolved_ms >= earlier.fired_ms,
         };
-        is_settled && self.fired_ms > earlier.fired_ms
+        is_settled && self.labels_hash == earlier.labels_hash && self.fired_ms > earlier.fired_ms
     }
 
     /// The status that this message has reached by its age alone, if that is a new one.
@@ -215,8 +219,9 @@ impl Index {
         })
     }
 
-    /// Whether a newer message of the same alert was acknowledged or resolved. One that is itself
-    /// unacknowledged doesn't count, or `health` would pass whenever the daily message is new.
+    /// Whether a newer message of the same alert, with the same labels, was acknowledged or
+    /// resolved. One that is itself unacknowledged doesn't count, or `health` would pass whenever
+    /// the daily message is new.
     fn is_settled(&self, webhook: AccountId, record: &Record) -> bool {
         let firing = record.group(webhook);
         let resolved = Group { is_resolved: true, ..firing };
@@ -379,6 +384,7 @@ mod tests {
         Record {
             key: Key::MIN,
             fingerprint: FINGERPRINT,
+            labels_hash: 0,
             status,
             fired_ms: written_ms,
             written_ms,
@@ -441,6 +447,7 @@ mod tests {
             (record(Status::Silent, 5000), true),
             (record(Status::Resolved(5000), 20_000), true),
             (Record { fingerprint: FINGERPRINT + 1, ..record(Status::Silent, 20_000) }, true),
+            (Record { labels_hash: 1, ..record(Status::Silent, 20_000) }, true),
         ] {
             let mut index = Index::default();
             index.insert(message(1), record(Status::Lapsed, 10_000));

@@ -1,10 +1,13 @@
 //! Alerts that their sender identifies by a key.
 
 use super::{HOUR, Setup, Step, assert_must_retry, content_of, firing, resolved};
+use crate::chat::features::admin::tests::owner::submit;
 use crate::chat::features::room::paging::PostKeyedAlert;
+use crate::chat::features::timeline::annotations::React;
 use crate::chat::tests::world::Fsync;
 use crate::types::alert::State::{Acknowledged, Firing, Resolved};
 use crate::types::alert::{Label, Report};
+use crate::types::attention::ACKNOWLEDGEMENT;
 
 const KEY: u64 = 7;
 
@@ -176,6 +179,22 @@ fn new_labels_get_a_new_message_and_a_resolution_ends_all() {
 
     setup.resolve();
     assert_eq!(setup.alerts(), [(Resolved, 1), (Resolved, 0)]);
+}
+
+#[test]
+fn message_with_other_labels_does_not_replace_a_lapsed_one() {
+    let mut setup = Setup::new();
+    setup.fire_with_label(1);
+    setup.fire_with_label(2);
+
+    let newest = setup.lines()[1].identity().unwrap();
+    let request = React::new(newest, ACKNOWLEDGEMENT.into(), true);
+    assert_eq!(submit(&mut setup.world, setup.ann, &request), "done");
+    setup.world.pass_ms(100);
+    assert_eq!(setup.alerts(), [(Firing, 0), (Acknowledged, 1)]);
+
+    setup.skip(25 * HOUR);
+    assert!(setup.world.replica.paging_health(setup.world.now).has_unacknowledged);
 }
 
 #[test]
