@@ -13,6 +13,9 @@ use crate::gateway::web::hooks::{HookError, payload};
 
 /// The most links, and the most custom details, that are read. A description can't show more.
 const LINES_MAX: usize = 300;
+/// From this length, a routing key is taken for a real one. chatty accepts any, so a shorter one is
+/// often just the name of a service, which the summary needs.
+const SECRET_KEY_CHARACTERS_MIN: usize = 16;
 
 /// Whether an object is an event. The routing key is optional, because it can also be in a header.
 pub(super) fn is_event(event: &Value) -> bool {
@@ -41,9 +44,14 @@ pub(super) fn read(event: &Value, request_key: &[u8]) -> Result<Alerts, HookErro
 
 fn report(event: &Value, dedup_key: &str, is_resolved: bool) -> Report {
     // A key is unique only within the service that the routing key stands for.
-    let key = json!([text::raw(&event["routing_key"]), dedup_key]).to_string();
+    let routing_key = text::raw(&event["routing_key"]);
+    let key = json!([routing_key, dedup_key]).to_string();
 
-    let known = KnownCredentials::in_json_except(event, &["dedup_key", "routing_key"]);
+    let is_secret = routing_key.chars().count() >= SECRET_KEY_CHARACTERS_MIN;
+    let identifiers: &[&str] =
+        if is_secret { &["dedup_key"] } else { &["dedup_key", "routing_key"] };
+    let known = KnownCredentials::in_json_except(event, identifiers);
+
     let details = &event["payload"];
     let firing_alerts = firing::identity(&details["custom_details"], &key);
 
@@ -131,6 +139,18 @@ mod tests {
         let lines: Vec<_> = report.description.lines().collect();
         let database = r#"db: {"password":"[hidden]"}"#;
         assert_eq!(lines, ["Logs https://logs.test/1", database, "free: 0", "token: [hidden]"]);
+    }
+
+    #[test]
+    fn a_long_routing_key_is_hidden_in_the_summary() {
+        for (key, title) in
+            [("R0123456789abcde", "[hidden] down"), ("shop-database-1", "shop-database-1 down")]
+        {
+            let payload = json!({ "summary": format!("{key} down") });
+            let event =
+                json!({ "routing_key": key, "event_action": "trigger", "payload": payload });
+            assert_eq!(report_in(event.to_string()).title, title);
+        }
     }
 
     #[test]
