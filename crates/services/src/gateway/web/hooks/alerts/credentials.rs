@@ -15,7 +15,7 @@ use scan::hide_in_text;
 
 /// What is shown in place of a credential.
 pub(super) const HIDDEN: &str = "[hidden]";
-/// How much of a text is searched, and kept. That is several times as much as an alert can show.
+/// How much of a text is kept. That is several times as much as an alert can show.
 const TEXT_BYTES_MAX: usize = 8 << 10;
 /// From this length, a run of letters and digits is taken for a generated value.
 const GENERATED_CHARACTERS_MIN: usize = 16;

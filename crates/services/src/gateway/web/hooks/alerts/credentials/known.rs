@@ -9,6 +9,9 @@ use super::{HIDDEN, TEXT_BYTES_MAX, field_name, is_in_field, is_in_label, is_pro
 
 /// The most values that are remembered. Each one is searched for in every text of the alert.
 const VALUES_MAX: usize = 100;
+/// The part of a text that is cut off adds values only up to this number, so that a long log leaves
+/// space for the credentials in the alert's other fields.
+const CUT_OFF_VALUES_MAX: usize = VALUES_MAX / 2;
 /// A shorter value is too likely to be a part of something else.
 const VALUE_BYTES_MIN: usize = 6;
 /// Default logins, which are also the names of things that alerts are about.
@@ -60,7 +63,17 @@ impl KnownCredentials {
     }
 
     pub fn search_text(&mut self, text: &str) {
-        scan::hide_and_report(text, |credential| self.add(credential));
+        let start = scan::start_of(text);
+        scan::hide_and_report(start, |credential| self.add(credential));
+
+        // This begins at the start again, because the cut may separate a name from its value.
+        if start.len() < text.len() {
+            scan::hide_and_report(text, |credential| {
+                if self.values.len() < CUT_OFF_VALUES_MAX {
+                    self.add(credential);
+                }
+            });
+        }
     }
 
     /// Returns the start of a text, with these credentials hidden, and any that it has itself.
@@ -226,6 +239,21 @@ mod tests {
             let shown = format!("{:?}", report_in(payload.to_string()));
             assert!(shown.contains(id) && !shown.contains(HIDDEN), "{shown}");
         }
+    }
+
+    #[test]
+    fn a_value_is_found_at_the_end_of_a_long_text() {
+        let text = format!("{}password=SECRET43", "x ".repeat(TEXT_BYTES_MAX));
+        let known = KnownCredentials::in_json(&json!({ "text": text }));
+        assert_eq!(known.hide("SECRET43 is wrong"), "[hidden] is wrong");
+    }
+
+    #[test]
+    fn a_long_log_leaves_space_for_other_values() {
+        let tokens: Vec<_> = (0..VALUES_MAX).map(|number| format!("token=TOKEN{number}")).collect();
+        let log = format!("{}{}", "x ".repeat(TEXT_BYTES_MAX), tokens.join(" "));
+        let known = KnownCredentials::in_json(&json!({ "log": log, "password": "SECRET43" }));
+        assert_eq!(known.hide("TOKEN0 SECRET43"), "[hidden] [hidden]");
     }
 
     #[test]

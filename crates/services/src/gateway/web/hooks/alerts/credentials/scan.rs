@@ -25,13 +25,17 @@ const FINDERS: [Finder; 5] =
 
 /// Returns the start of a text, with its credentials hidden. Doing that again changes nothing.
 pub(super) fn hide_in_text(text: &str) -> String {
-    hide_and_report(text, |_| {})
+    let start = start_of(text);
+    let mut shown = hide_and_report(start, |_| {});
+    if start.len() < text.len() {
+        shown.push('…');
+    }
+    shown
 }
 
-/// Like [`hide_in_text`], and calls `on_found` with each credential.
+/// Hides the credentials in all of a text, and calls `on_found` with each one.
 pub(super) fn hide_and_report(text: &str, mut on_found: impl FnMut(&str)) -> String {
-    let start = start_of(text);
-    let mut shown = start.to_owned();
+    let mut shown = text.to_owned();
     for find in FINDERS {
         let searched = std::mem::take(&mut shown);
         let mut copied = 0;
@@ -42,15 +46,11 @@ pub(super) fn hide_and_report(text: &str, mut on_found: impl FnMut(&str)) -> Str
         }
         shown.push_str(&searched[copied..]);
     }
-
-    if start.len() < text.len() {
-        shown.push('…');
-    }
     shown
 }
 
 /// Cuts a long text between words if possible, because half a URL would not be recognized.
-fn start_of(text: &str) -> &str {
+pub(super) fn start_of(text: &str) -> &str {
     if text.len() <= TEXT_BYTES_MAX {
         return text;
     }
