@@ -274,6 +274,7 @@ mod tests {
             ("<s:Token id='1'><![CDATA[<]]></s:Token>", "<s:Token id='1'>[hidden]</s:Token>"),
             ("Authorization: Negotiate abc", "Authorization: [hidden]"),
             (r#"Get \"/?token=SECRET4\": refused"#, r#"Get \"/?token=[hidden]\": refused"#),
+            ("run --token\tabc now", "run --token\t[hidden] now"),
             ("password:1234", "password:[hidden]"),
             ("with password: swordfish.", "with password: [hidden]."),
             ("its API key = 'a b' failed", "its API key = '[hidden]' failed"),

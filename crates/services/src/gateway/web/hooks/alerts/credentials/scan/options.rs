@@ -37,8 +37,8 @@ fn value_of_option(text: &str, dash: usize) -> Option<Range<usize>> {
     }
 
     // The arguments may also be the strings of a JSON array.
-    let rest = after_name.strip_prefix(' ').or_else(|| after_name.strip_prefix("\","))?;
-    let rest = rest.trim_start_matches(' ');
+    let rest = after_name.strip_prefix([' ', '\t']).or_else(|| after_name.strip_prefix("\","))?;
+    let rest = rest.trim_start_matches([' ', '\t']);
     let quote = QUOTES.into_iter().find(|quote| rest.starts_with(quote));
     let rest = &rest[quote.map_or(0, str::len)..];
 
