@@ -275,6 +275,9 @@ mod tests {
             ("Authorization: Negotiate abc", "Authorization: [hidden]"),
             (r#"Get \"/?token=SECRET4\": refused"#, r#"Get \"/?token=[hidden]\": refused"#),
             ("run --token\tabc now", "run --token\t[hidden] now"),
+            ("curl -u bob:abc https://a.test", "curl -u [hidden] https://a.test"),
+            ("curl -su 'bob@a.test:a b' -v", "curl -su '[hidden]' -v"),
+            (r#"["curl","--user","bob:abc"]"#, r#"["curl","--user","[hidden]"]"#),
             ("password:1234", "password:[hidden]"),
             ("with password: swordfish.", "with password: [hidden]."),
             ("its API key = 'a b' failed", "its API key = '[hidden]' failed"),
@@ -303,6 +306,8 @@ mod tests {
             "--password is required, or --password-file a or --no-password b",
             "mysql --password --user ann",
             "usage: login <password> <host>",
+            "docker run -u 1000:1000 shop",
+            "curl -u bob https://a.test | sort -u hosts",
             "ann@tcp(db:3306)/x?key=db1 got sig=term with auth=ldap",
         ] {
             assert_eq!(hide_in_text(text), text);

@@ -12,12 +12,15 @@ use super::{
 const SWITCH_PREFIXES: [&str; 3] = ["ask-", "no-", "skip-"];
 
 pub(super) fn find(text: &str) -> Vec<Range<usize>> {
+    // For other programs, `-u` has other meanings, as in `docker run -u 1000:1000`.
+    let curl = text.find("curl").unwrap_or(text.len());
+
     let mut credentials = Vec::new();
     let mut searched = 0;
     for (dash, _) in text.match_indices('-') {
         if dash >= searched
             && !text[..dash].ends_with(is_name_character)
-            && let Some(credential) = value_of_option(text, dash)
+            && let Some(credential) = value_of_option(text, dash, dash > curl)
         {
             searched = credential.end;
             credentials.push(credential);
@@ -27,12 +30,14 @@ pub(super) fn find(text: &str) -> Vec<Range<usize>> {
 }
 
 /// The position of the value of the option that starts at `dash`, if that is a credential.
-fn value_of_option(text: &str, dash: usize) -> Option<Range<usize>> {
+fn value_of_option(text: &str, dash: usize, follows_curl: bool) -> Option<Range<usize>> {
     let after_name = text[dash..].trim_start_matches(is_name_character);
-    let name = text[dash..text.len() - after_name.len()].trim_start_matches('-');
+    let option = &text[dash..text.len() - after_name.len()];
+    let name = option.trim_start_matches('-');
+    let takes_login = follows_curl && is_login_option(option);
     let sensitivity = Sensitivity::of(name);
     let is_switch = SWITCH_PREFIXES.into_iter().any(|prefix| name.starts_with(prefix));
-    if sensitivity == Sensitivity::Harmless || is_switch {
+    if (sensitivity == Sensitivity::Harmless && !takes_login) || is_switch {
         return None;
     }
 
@@ -43,7 +48,7 @@ fn value_of_option(text: &str, dash: usize) -> Option<Range<usize>> {
     let rest = &rest[quote.map_or(0, str::len)..];
 
     // The next option is no value, and an `=` makes this one a field.
-    if rest.starts_with(['-', '=']) {
+    if rest.starts_with(['-', '=']) || (takes_login && !starts_with_login(rest)) {
         return None;
     }
     let value = match quote {
@@ -54,4 +59,19 @@ fn value_of_option(text: &str, dash: usize) -> Option<Range<usize>> {
 
     let start = text.len() - rest.len();
     (!value.is_empty() && !is_prose_word(value)).then_some(start..start + value.len())
+}
+
+/// Whether an option of curl takes `user:password`. Short options can be joined, as in `-su`.
+fn is_login_option(option: &str) -> bool {
+    match option.strip_prefix("--") {
+        Some(name) => matches!(name, "user" | "proxy-user"),
+        None => option.ends_with(['u', 'U']),
+    }
+}
+
+fn starts_with_login(text: &str) -> bool {
+    let is_in_user = |character: char| {
+        character.is_alphanumeric() || matches!(character, '_' | '-' | '.' | '@' | '+' | '/' | '\\')
+    };
+    text.trim_start_matches(is_in_user).starts_with(':')
 }
