@@ -1,6 +1,7 @@
 //! Finds the credentials in a text, which may be prose, a URL, a form, or malformed JSON. The time
 //! that this takes is proportional to the text's length.
 
+mod blocks;
 mod elements;
 mod logins;
 mod options;
@@ -144,6 +145,12 @@ fn credential_after(text: &str, searched: usize, separator: usize) -> Option<Ran
         return None;
     }
 
+    if !name.is_quoted
+        && let Some(block) = blocks::value_below(text, separator, &name)
+    {
+        return Some(block);
+    }
+
     // This also skips the rest of `==` and `=>`. In JSON, the value can be on the next line.
     let after_separator = &text[separator + 1..];
     let rest = after_separator.trim_start_matches([' ', '\t', '=', '>']);
@@ -278,6 +285,10 @@ mod tests {
             ("curl -u bob:abc https://a.test", "curl -u [hidden] https://a.test"),
             ("curl -su 'bob@a.test:a b' -v", "curl -su '[hidden]' -v"),
             (r#"["curl","--user","bob:abc"]"#, r#"["curl","--user","[hidden]"]"#),
+            ("password:\n  abc\nuser: ann", "password:\n  [hidden]\nuser: ann"),
+            ("password: |\n  a: b\n\n  c\nuser: ann", "password: |\n  [hidden]\nuser: ann"),
+            ("- token: >-\r\n    abc\r\n  a: b", "- token: >-\r\n    [hidden]\r\n  a: b"),
+            ("secret:\n  token:\n    'a b'", "secret:\n  token:\n    '[hidden]'"),
             ("password:1234", "password:[hidden]"),
             ("with password: swordfish.", "with password: [hidden]."),
             ("its API key = 'a b' failed", "its API key = '[hidden]' failed"),
@@ -306,6 +317,9 @@ mod tests {
             "--password is required, or --password-file a or --no-password b",
             "mysql --password --user ann",
             "usage: login <password> <host>",
+            "password:\nnext line",
+            "secret:\n  secretName: tls-cert",
+            "could not refresh the token:\n  no route to host",
             "docker run -u 1000:1000 shop",
             "curl -u bob https://a.test | sort -u hosts",
             "ann@tcp(db:3306)/x?key=db1 got sig=term with auth=ldap",
