@@ -123,7 +123,7 @@ pub(super) fn is_in_label(name: &str, value: &Value) -> bool {
 
 /// The name that says what an object's member holds. Headers and environment variables often come
 /// as `{"name":"…","value":"…"}`.
-fn field_name<'a>(members: &'a Map<String, Value>, name: &'a str) -> &'a str {
+pub(super) fn field_name<'a>(members: &'a Map<String, Value>, name: &'a str) -> &'a str {
     if name != "value" {
         return name;
     }

@@ -94,7 +94,7 @@ fn detail_lines(details: &Value) -> Vec<String> {
 
     let mut lines = Vec::new();
     for (name, value) in members.iter().take(LINES_MAX) {
-        let is_credential = credentials::is_in_field(name, value);
+        let is_credential = credentials::is_in_field(credentials::field_name(members, name), value);
         let shown = if is_credential { credentials::HIDDEN.into() } else { text::of(value) };
         lines.push(format!("{name}: {shown}"));
     }

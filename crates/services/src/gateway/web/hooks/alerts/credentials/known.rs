@@ -46,9 +46,10 @@ impl KnownCredentials {
     /// Those are often in its title or its link too, where they are needed.
     pub fn in_json_except(alert: &Value, identifiers: &[&str]) -> Self {
         let mut known = Self::default();
-        for (name, value) in alert.as_object().into_iter().flatten() {
+        let Some(members) = alert.as_object() else { return known };
+        for (name, value) in members {
             if !identifiers.contains(&name.as_str()) {
-                known.search_field(name, value);
+                known.search_field(field_name(members, name), value);
             }
         }
         known
@@ -254,6 +255,15 @@ mod tests {
         let log = format!("{}{}", "x ".repeat(TEXT_BYTES_MAX), tokens.join(" "));
         let known = KnownCredentials::in_json(&json!({ "log": log, "password": "SECRET43" }));
         assert_eq!(known.hide("TOKEN0 SECRET43"), "[hidden] [hidden]");
+    }
+
+    #[test]
+    fn the_value_of_a_pair_is_hidden_everywhere() {
+        let pair = json!({ "name": "DB_PASSWORD", "value": "SECRET43" });
+        for alert in [json!({ "text": pair.to_string() }), json!({ "env": [pair] }), pair] {
+            let known = KnownCredentials::in_json_except(&alert, &["key"]);
+            assert_eq!(known.hide("got SECRET43"), "got [hidden]", "{alert}");
+        }
     }
 
     #[test]

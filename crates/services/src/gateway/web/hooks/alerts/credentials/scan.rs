@@ -5,6 +5,7 @@ mod blocks;
 mod elements;
 mod logins;
 mod options;
+mod pairs;
 
 use std::ops::Range;
 
@@ -79,7 +80,8 @@ fn in_fields(text: &str) -> Vec<Range<usize>> {
 
 /// What comes before a `:` or `=`.
 struct Name<'a> {
-    /// The last two words, because a name can be `API key`.
+    /// The last two words, because a name can be `API key`. For a `value`, this is the name in the
+    /// field before it.
     words: &'a str,
     is_quoted: bool,
     starts_line: bool,
@@ -100,7 +102,7 @@ impl<'a> Name<'a> {
 
         let before_indent = before_word.trim_end_matches([' ', '\t']);
         Self {
-            words: &unquoted[before_words.len()..],
+            words: pairs::name_of_value(unquoted).unwrap_or(&unquoted[before_words.len()..]),
             is_quoted: unquoted.len() < text.len(),
             starts_line: (starts_text && before_indent.is_empty()) || before_indent.ends_with('\n'),
             preceded_by: before_word.chars().next_back(),
@@ -289,6 +291,9 @@ mod tests {
             ("password: |\n  a: b\n\n  c\nuser: ann", "password: |\n  [hidden]\nuser: ann"),
             ("- token: >-\r\n    abc\r\n  a: b", "- token: >-\r\n    [hidden]\r\n  a: b"),
             ("secret:\n  token:\n    'a b'", "secret:\n  token:\n    '[hidden]'"),
+            (r#"{"name":"DB_PASS","value":"a b"}"#, r#"{"name":"DB_PASS","value":"[hidden]"}"#),
+            (r#"<a key="Db:Pwd" value="abc"/>"#, r#"<a key="Db:Pwd" value="[hidden]"/>"#),
+            ("- Name: TOKEN\n  Value: abc", "- Name: TOKEN\n  Value: [hidden]"),
             ("password:1234", "password:[hidden]"),
             ("with password: swordfish.", "with password: [hidden]."),
             ("its API key = 'a b' failed", "its API key = '[hidden]' failed"),
@@ -317,6 +322,8 @@ mod tests {
             "--password is required, or --password-file a or --no-password b",
             "mysql --password --user ann",
             "usage: login <password> <host>",
+            r#"[{"name":"TOKEN"},{"name":"HOST","value":"db1"}]"#,
+            "name=db1 metric=tokens value=7",
             "password:\nnext line",
             "secret:\n  secretName: tls-cert",
             "could not refresh the token:\n  no route to host",
