@@ -53,8 +53,10 @@ const CREDENTIAL_ENDINGS: [&str; 27] = [
 /// Ordinary words that have one of those endings.
 const HARMLESS_ENDINGS: [&str; 2] = ["bypass", "compass"];
 /// Words that follow the name of a credential in an error message.
-const PROSE_WORDS: [&str; 16] = [
+const PROSE_WORDS: [&str; 18] = [
     "argument",
+    "authentication",
+    "connection",
     "denied",
     "expired",
     "failed",

@@ -267,6 +267,19 @@ mod tests {
     }
 
     #[test]
+    fn a_plain_word_is_hidden_elsewhere_only_if_it_is_surely_a_credential() {
+        for (alert, shown) in [
+            (json!("Wrong password: server said no"), "server lost"),
+            (json!("no --password server found"), "server lost"),
+            (json!("password=server"), "[hidden] lost"),
+            (json!(" - password = server"), "[hidden] lost"),
+            (json!({ "password": "server" }), "[hidden] lost"),
+        ] {
+            assert_eq!(KnownCredentials::in_json(&alert).hide("server lost"), shown, "{alert}");
+        }
+    }
+
+    #[test]
     fn an_encoded_value_is_hidden() {
         let known = KnownCredentials::in_json(&json!({ "password": "p@ss\"word" }));
         assert_eq!(known.hide(r#"p%40ss%22word p@ss\"word"#), "[hidden] [hidden]");

@@ -35,7 +35,8 @@ pub(super) fn hide_in_text(text: &str) -> String {
     shown
 }
 
-/// Hides the credentials in all of a text, and calls `on_found` with each one.
+/// Hides the credentials in all of a text, and calls `on_found` with each one that can't be just the
+/// next word of a sentence.
 pub(super) fn hide_and_report(text: &str, mut on_found: impl FnMut(&str)) -> String {
     let mut shown = text.to_owned();
     for find in FINDERS {
@@ -44,11 +45,21 @@ pub(super) fn hide_and_report(text: &str, mut on_found: impl FnMut(&str)) -> Str
         for credential in find(&searched) {
             shown.extend([&searched[copied..credential.start], HIDDEN]);
             copied = credential.end;
-            on_found(&searched[credential]);
+            if !may_be_prose(&searched[..credential.start], &searched[credential.clone()]) {
+                on_found(&searched[credential]);
+            }
         }
         shown.push_str(&searched[copied..]);
     }
     shown
+}
+
+/// Whether a value is a plain word after a space, as in `Wrong password: server said no`. An `=`
+/// before the space leaves no doubt that it is a credential.
+fn may_be_prose(before: &str, value: &str) -> bool {
+    value.chars().all(char::is_lowercase)
+        && before.ends_with(char::is_whitespace)
+        && !before.trim_end().ends_with('=')
 }
 
 /// Cuts a long text between words if possible, because half a URL would not be recognized.
@@ -322,6 +333,7 @@ mod tests {
             "--password is required, or --password-file a or --no-password b",
             "mysql --password --user ann",
             "usage: login <password> <host>",
+            "Wrong password: connection refused; connection lost",
             r#"[{"name":"TOKEN"},{"name":"HOST","value":"db1"}]"#,
             "name=db1 metric=tokens value=7",
             "password:\nnext line",
