@@ -9,6 +9,7 @@
 //! delay), and the user's subscription to ntfy, a service that sends pages to their phone.
 //!
 //! - `card` renders an alert, and `acknowledge_all` acknowledges all alerts of a room.
+//! - `unconfirmed` tells the user when an acknowledgement has not reached a server.
 //! - `notified` finds out when a page or another urgent notification is outdated.
 //! - `warnings` tells the user when a change would affect paging, and `silence` when their own
 //!   settings keep pages from them.
@@ -19,6 +20,7 @@ pub(crate) mod acknowledge_all;
 mod card;
 pub(crate) mod notified;
 pub(crate) mod silence;
+pub(crate) mod unconfirmed;
 pub(crate) mod warnings;
 
 use std::time::Duration;
@@ -28,7 +30,7 @@ use chatty_protocol::features::account::ntfy::{
     Ntfy, NtfyDelivery, NtfyFailure, NtfyStatus, SetNtfy, TestPage,
 };
 use chatty_protocol::features::room::paging::{
-    GetPaging, PagingWebhook, RevokePagingWebhook, SetFallback,
+    AcknowledgeAlerts, GetPaging, PagingWebhook, RevokePagingWebhook, SetFallback,
 };
 use chatty_protocol::features::{Feature, FeatureUpdate as _, Query as _};
 use chatty_protocol::session::{PAGE_RESULTS_SINCE, RawUpdate};
@@ -39,6 +41,7 @@ use crate::conversations::Conversations;
 use crate::model::{EntryKind, PagingAction, PagingState, RequestStatus};
 use crate::paging::acknowledge_all::AcknowledgeAll;
 use crate::paging::notified::NotifiedMessages;
+use crate::paging::unconfirmed::Unconfirmed;
 use crate::requests::RequestPurpose;
 use crate::session::{NO_CONVERSATION, Session};
 use crate::tr;
@@ -71,6 +74,7 @@ pub(crate) struct Paging {
     has_unannounced_end: bool,
     pub(crate) notified: NotifiedMessages,
     pub(crate) acknowledge_all: AcknowledgeAll,
+    pub(crate) unconfirmed: Unconfirmed,
 }
 
 impl Paging {
@@ -84,7 +88,8 @@ impl Paging {
     }
 
     pub(crate) fn deadline(&self) -> Option<Time> {
-        self.refresh_at.into_iter().chain(self.notified.deadline()).min()
+        let deadlines = [self.refresh_at, self.notified.deadline(), self.unconfirmed.deadline()];
+        deadlines.into_iter().flatten().min()
     }
 
     /// Sends the background requests that are due. `newest_fired_ms` is when the newest open alert
@@ -230,8 +235,21 @@ impl Paging {
             }
             PagingAction::RemoveNtfy => self.send_change(&SetNtfy::new(None), session),
             PagingAction::Test => self.send_change(&TestPage::default(), session),
-            PagingAction::AcknowledgeAll => self.acknowledge_all.start(conversations, session),
+            PagingAction::AcknowledgeAll => {
+                if let Some(request) = acknowledge_all::request_for_active_room(conversations) {
+                    self.start_acknowledging_all(request, session);
+                }
+            }
         }
+    }
+
+    pub(crate) fn start_acknowledging_all(
+        &mut self,
+        request: AcknowledgeAlerts,
+        session: &mut Session,
+    ) {
+        self.acknowledge_all.start(request, session);
+        self.unconfirmed.watch_last_request(session);
     }
 
     /// Sends a change to the settings, or a test page. [`Self::on_response`] gets the result.

@@ -31,20 +31,21 @@ struct Sent {
     retries_left: u8,
 }
 
+/// The request that acknowledges the open alerts of the active conversation, if that is a room.
+pub(crate) fn request_for_active_room(conversations: &Conversations) -> Option<AcknowledgeAlerts> {
+    let Some(conv @ ConversationId::Room(room)) = conversations.active_id() else { return None };
+    let timeline = &conversations.get(&conv)?.timeline;
+
+    // Acknowledge only up to the newest entry, so that an alert that fires after the click stays
+    // open. If the end of the timeline isn't loaded, that entry is unknown, and there is no limit.
+    let is_end_loaded = timeline.below() == NewerEntries::Nothing;
+    let upto = timeline.newest().filter(|_| is_end_loaded).unwrap_or(Key::MAX);
+    Some(AcknowledgeAlerts::new(room, upto))
+}
+
 impl AcknowledgeAll {
-    /// Acknowledges the open alerts of the active room.
-    pub(super) fn start(&mut self, conversations: &Conversations, session: &mut Session) {
-        let Some(conv @ ConversationId::Room(room)) = conversations.active_id() else { return };
-        let Some(conversation) = conversations.get(&conv) else { return };
-        let timeline = &conversation.timeline;
-
-        // Acknowledge only up to the newest entry, so that an alert that fires after the click
-        // stays open. If the end of the timeline isn't loaded, that entry is unknown, and there is
-        // no limit.
-        let is_end_loaded = timeline.below() == NewerEntries::Nothing;
-        let upto = timeline.newest().filter(|_| is_end_loaded).unwrap_or(Key::MAX);
-
-        let request = AcknowledgeAlerts::new(room, upto);
+    pub(super) fn start(&mut self, request: AcknowledgeAlerts, session: &mut Session) {
+        let conv = ConversationId::Room(request.room);
         let confirmation = tr!("view-alerts-acknowledged", "The alerts are acknowledged.");
         session.request_feature(conv, RequestPurpose::Done(confirmation), &request);
         self.latest =

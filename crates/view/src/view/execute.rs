@@ -11,6 +11,7 @@
 //! A command that needs a server sends a request with a [`RequestPurpose`], which decides how
 //! `responses.rs` handles the response. With the purpose `Nothing`, only a failure is shown.
 
+mod acknowledge;
 mod attention;
 mod irc_compat;
 mod messages;

@@ -36,6 +36,7 @@ impl View {
             open.filter_map(|entry| entry.alert.as_ref().map(|alert| alert.fired_ms)).max()
         });
         self.paging.advance(newest_fired_ms, &mut self.session);
+        self.paging.unconfirmed.advance(&mut self.conversations, &self.session);
     }
 
     /// Has the user warned if a command that is about to run in `conv` affects paging.

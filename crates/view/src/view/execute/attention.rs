@@ -31,8 +31,7 @@ use crate::conversations::timeline::RawEntry;
 use crate::messages::actions::react;
 use crate::messages::thread::jump_to_latest_reply;
 use crate::model::{
-    ActivityFilter, ActivityKind, AttentionAction, ConversationId, DoNotDisturb, EntryId,
-    EntryKind, PagingAction,
+    ActivityFilter, ActivityKind, AttentionAction, ConversationId, DoNotDisturb, EntryId, EntryKind,
 };
 use crate::prompts::offline_text;
 use crate::requests::RequestPurpose;
@@ -454,29 +453,6 @@ impl View {
             self.conversations.take_reply(conv);
         }
         is_accepted
-    }
-
-    /// Acknowledges the last message that contains `words` and waits for the user to do so.
-    ///
-    /// The word `all` is special in a conversation that has alerts from a monitoring system. There
-    /// it acknowledges all of those alerts, which the `paging` part does.
-    fn run_acknowledge(&mut self, conv: ConversationId, words: &str) -> Result<(), String> {
-        let has_alerts = self.paging.notified.has_page_from(conv)
-            || self.choose_message("", |_, entry| entry.alert.is_some()).is_ok();
-        if words == "all" && has_alerts {
-            self.paging.act(PagingAction::AcknowledgeAll, &self.conversations, &mut self.session);
-            return Ok(());
-        }
-
-        let me = self.session.me();
-        let Ok(id) = self.choose_message(words, |_, entry| entry.awaits_acknowledgement_by(me))
-        else {
-            return Err(tr!(
-                "view-nothing-to-acknowledge",
-                "No loaded message waits for your acknowledgement."
-            ));
-        };
-        self.try_attention_action(AttentionAction::Acknowledge(id))
     }
 
     /// Saves the last message that contains `words` for later. If that message is already saved,

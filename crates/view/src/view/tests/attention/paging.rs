@@ -329,6 +329,44 @@ fn acknowledgement_is_unsent_until_a_server_has_it() {
 }
 
 #[test]
+fn acknowledging_by_command_says_that_there_is_no_server() {
+    let mut on_call = OnCall::new();
+    let cid = on_call.team.add("cid", Vec::new(), false);
+    on_call.fire(&[1, 2]);
+
+    let team = &mut on_call.team;
+    team.set_offline(cid, true);
+    team.types(cid, "/ack all");
+    assert_eq!(count_in_timeline(team, cid, "Try again when you are connected."), 1);
+    team.types(cid, "/ack");
+    assert_eq!(count_in_timeline(team, cid, "is not sent yet"), 1);
+
+    team.set_offline(cid, false);
+    let states: Vec<_> =
+        on_call.alerts().into_iter().map(|entry| entry.alert.unwrap().state).collect();
+    assert_eq!(states, [AlertState::Firing, AlertState::Acknowledged]);
+}
+
+#[test]
+fn acknowledging_all_says_that_the_server_is_silent() {
+    for is_silent in [false, true] {
+        let mut on_call = OnCall::new();
+        on_call.fire(&[1, 2]);
+
+        let team = &mut on_call.team;
+        let view = &mut team.users[ANN].view;
+        let acknowledge = Action::Paging(PagingAction::AcknowledgeAll);
+        view.handle(team.servers.now.time, Input::Action(acknowledge));
+        if is_silent {
+            view.outputs.clear();
+        }
+
+        team.pass(1500);
+        assert_eq!(count_in_timeline(team, ANN, "No server has confirmed"), usize::from(is_silent));
+    }
+}
+
+#[test]
 fn user_on_call_is_warned_when_they_block_the_webhook() {
     let mut on_call = OnCall::new();
     on_call.fire(&[1]);
