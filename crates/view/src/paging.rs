@@ -17,7 +17,7 @@
 //! For loading pages of history, see `conversations/paging.rs` instead.
 
 pub(crate) mod acknowledge_all;
-mod card;
+pub(crate) mod card;
 pub(crate) mod notified;
 pub(crate) mod silence;
 pub(crate) mod unconfirmed;

@@ -43,6 +43,11 @@ pub(crate) fn request_for_active_room(conversations: &Conversations) -> Option<A
     Some(AcknowledgeAlerts::new(room, upto))
 }
 
+/// The error for an `/ack` that has found nothing.
+pub(crate) fn nothing_to_acknowledge() -> String {
+    tr!("view-nothing-to-acknowledge", "No loaded message waits for your acknowledgement.")
+}
+
 impl AcknowledgeAll {
     pub(super) fn start(&mut self, request: AcknowledgeAlerts, session: &mut Session) {
         let conv = ConversationId::Room(request.room);

@@ -149,6 +149,6 @@ fn is_last_of_several(entry: &RawEntry, room: &Conversation) -> bool {
 }
 
 /// Translates a title or a description if it is from an alert that a server has posted by itself.
-fn translate_own(english: &str) -> String {
+pub(crate) fn translate_own(english: &str) -> String {
     loss_texts::find(english).map_or_else(|| english.to_owned(), |text| translate(&text))
 }

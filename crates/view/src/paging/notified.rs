@@ -156,6 +156,14 @@ impl NotifiedMessages {
         self.unfinished().any(|followed| followed.conv == conv && followed.is_page())
     }
 
+    /// The alert of a conversation's latest page that is still open, and its message.
+    pub(crate) fn latest_paged_alert(&self, conv: ConversationId) -> Option<(Identity, &RawEntry)> {
+        let latest = self.followed.iter().rfind(|followed| {
+            followed.conv == conv && followed.is_page() && followed.stage == Stage::Waiting
+        })?;
+        Some((latest.message, &latest.entry))
+    }
+
     fn unfinished(&self) -> impl Iterator<Item = &Followed> {
         self.followed.iter().filter(|followed| followed.stage != Stage::Over)
     }

@@ -2,6 +2,7 @@
 //! [`RequestPurpose`](super::RequestPurpose).
 
 use chatty_protocol::event::Identity;
+use chatty_protocol::features::room::paging::AcknowledgeAlerts;
 
 /// What the view wants to find out.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,6 +15,9 @@ pub(crate) enum PagingCheck {
     OpenAlerts(Identity),
     /// Whether the page that showed this alert still stands for other open alerts.
     OtherAlerts(Identity),
+    /// Which rooms have open alerts, after `/ack all` where none is loaded. The request is sent if
+    /// its room is one of them. A direct conversation has none.
+    RoomsWithAlerts(Option<AcknowledgeAlerts>),
     /// Whether paging depends on a user who is about to lose a right.
     Dependence(Departure),
     /// Whether a setting that the user has changed keeps pages from them.

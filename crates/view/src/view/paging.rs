@@ -1,21 +1,28 @@
 //! Connects [`Paging`](crate::paging::Paging) to the rest of the view: subscribes to pages, sends
 //! the checks that warn about a change, and routes the responses to all background checks.
 
+use std::collections::BTreeSet;
+
 use chatty_protocol::client::{Answer, Failure};
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::account::settings::Switch;
-use chatty_protocol::features::room::paging::{GetPaging, WATCH_PAGES_SINCE, WatchPages};
+use chatty_protocol::features::room::paging::{
+    AcknowledgeAlerts, GetPaging, WATCH_PAGES_SINCE, WatchPages,
+};
 
 use super::View;
 use crate::commands::grammar::ParsedInput;
 use crate::commands::moderation::ModerationCommand;
 use crate::model::{ConversationId, EntryKind};
+use crate::offline::table::Subject;
+use crate::paging::acknowledge_all::nothing_to_acknowledge;
 use crate::paging::{silence, warnings};
 use crate::requests::RequestPurpose;
 use crate::requests::account::AccountCommand;
 use crate::requests::paging::{Departure, DepartureKind, PagingCheck, Silencing};
 use crate::session::NO_CONVERSATION;
 use crate::tr;
+use crate::translation::translate;
 
 impl View {
     /// Subscribes to the user's pages on the current server, unless they come with Activity.
@@ -113,6 +120,7 @@ impl View {
             }
             PagingCheck::OpenAlerts(message) => self.count_open_alerts(*message),
             PagingCheck::OtherAlerts(message) => self.count_other_alerts(*message),
+            PagingCheck::RoomsWithAlerts(request) => self.acknowledge_or_name_rooms(*request),
             PagingCheck::Dependence(departure) => {
                 let found =
                     warnings::about(departure, self.paging.webhooks(), self.session.my_name());
@@ -139,11 +147,39 @@ impl View {
             PagingCheck::Message(message) | PagingCheck::OtherAlerts(message) => {
                 self.paging.notified.on_failed(*message, failure);
             }
+            PagingCheck::RoomsWithAlerts(_) => {
+                let title = Subject::Acknowledge.failure();
+                self.report_failure(format!("{title} {}", translate(failure)));
+            }
             PagingCheck::Subscription
             | PagingCheck::OpenAlerts(_)
             | PagingCheck::Dependence(_)
             | PagingCheck::Silence(_) => {}
         }
+    }
+
+    /// Sends `request` if its room has open alerts, and otherwise names the rooms that have.
+    fn acknowledge_or_name_rooms(&mut self, request: Option<AcknowledgeAlerts>) {
+        let firing = self.paging.webhooks().iter().filter(|webhook| webhook.open_alerts > 0);
+        let rooms: BTreeSet<String> = firing.filter_map(|webhook| webhook.room.clone()).collect();
+
+        if let Some(request) = request {
+            let conv = ConversationId::Room(request.room);
+            if rooms.iter().any(|room| self.conversations.room_named(room) == conv) {
+                return self.paging.start_acknowledging_all(request, &mut self.session);
+            }
+        }
+
+        let text = if rooms.is_empty() {
+            nothing_to_acknowledge()
+        } else {
+            tr!(
+                "view-alerts-elsewhere",
+                "The open alerts are in {rooms}. Go there with /join, and then type /ack all.",
+                rooms = Vec::from_iter(rooms).join(", ")
+            )
+        };
+        self.show_in_active(EntryKind::Error, text);
     }
 
     /// Records how many alerts a page stands for. A front end without a banner gets a note.

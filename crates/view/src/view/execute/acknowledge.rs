@@ -1,8 +1,18 @@
 //! Executes `/ack`. The error of each function is a text for the user, which has not been shown yet.
 
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::room::paging::GetPaging;
+use chatty_protocol::features::timeline::annotations::React;
+use chatty_protocol::types::attention::ACKNOWLEDGEMENT;
+use chatty_protocol::types::message::MessageRef;
+
 use crate::model::{AttentionAction, ConversationId, EntryId, PagingAction};
 use crate::offline::table::Subject;
+use crate::paging::acknowledge_all::{nothing_to_acknowledge, request_for_active_room};
+use crate::paging::card::translate_own;
 use crate::prompts::offline_text;
+use crate::requests::RequestPurpose;
+use crate::requests::paging::PagingCheck;
 use crate::tr;
 use crate::view::View;
 
@@ -24,16 +34,50 @@ impl View {
             return Ok(());
         }
 
+        // The page has told the user to type `/ack`, however many messages have followed its alert.
+        if let Some((message, title)) = self.unloaded_paged_alert(conv, words) {
+            let confirmation = tr!("view-alert-acknowledged", "Acknowledged: {title}", title);
+            let request = React::new(message, ACKNOWLEDGEMENT.to_owned(), true);
+            self.session.request_feature(conv, RequestPurpose::Done(confirmation), &request);
+            self.paging.unconfirmed.watch_last_request(&self.session);
+            return Ok(());
+        }
+
         let me = self.session.me();
-        let Ok(id) = self.choose_message(words, |_, entry| entry.awaits_acknowledgement_by(me))
-        else {
-            return Err(tr!(
-                "view-nothing-to-acknowledge",
-                "No loaded message waits for your acknowledgement."
-            ));
-        };
-        self.acknowledge_entry(id);
+        if let Ok(id) = self.choose_message(words, |_, entry| entry.awaits_acknowledgement_by(me)) {
+            self.acknowledge_entry(id);
+            return Ok(());
+        }
+        if words != "all" {
+            return Err(nothing_to_acknowledge());
+        }
+
+        // Only a server knows whether this room has older alerts, or which other rooms have any.
+        self.require_server_to_acknowledge_all()?;
+        let check = PagingCheck::RoomsWithAlerts(request_for_active_room(&self.conversations));
+        self.session.request_feature(
+            conv,
+            RequestPurpose::PagingCheck(check),
+            &GetPaging::default(),
+        );
+        self.paging.unconfirmed.watch_last_request(&self.session);
         Ok(())
+    }
+
+    /// The message and the title of the alert of the latest page from `conv`, if it contains `words`
+    /// and is not in the timeline.
+    fn unloaded_paged_alert(
+        &self,
+        conv: ConversationId,
+        words: &str,
+    ) -> Option<(Identity, String)> {
+        let (message, entry) = self.paging.notified.latest_paged_alert(conv)?;
+        let title = &entry.alert.as_ref()?.report.title;
+
+        let paged = MessageRef::from(message);
+        let is_loaded = self.choose_message("", |loaded, _| loaded == paged).is_ok();
+        let has_words = entry.text.to_lowercase().contains(&words.to_lowercase());
+        (has_words && !is_loaded).then(|| (message, translate_own(title)))
     }
 
     fn require_server_to_acknowledge_all(&self) -> Result<(), String> {

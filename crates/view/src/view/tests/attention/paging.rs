@@ -348,6 +348,42 @@ fn acknowledging_by_command_says_that_there_is_no_server() {
 }
 
 #[test]
+fn alert_that_is_not_loaded_is_acknowledged() {
+    let cases = [("/ack", "Acknowledged: disk 1"), ("/ack all", "The alerts are acknowledged.")];
+    for (command, confirmation) in cases {
+        let mut on_call = OnCall::new();
+        on_call.fire(&[1]);
+        on_call.team.sends(ANN, 1..=300);
+
+        let team = &mut on_call.team;
+        let cid = team.add("cid", Vec::new(), false);
+        set_group(team, "crew", "cid");
+        // Only `/ack` needs a page, which comes with the next round.
+        if command == "/ack" {
+            team.pass(300_000);
+        }
+        assert!(team.active(cid).entries.iter().all(|entry| entry.alert.is_none()), "{command}");
+
+        team.types(cid, command);
+        assert_eq!(count_in_timeline(team, cid, confirmation), 1, "{command}");
+        team.pass(6000);
+        assert_eq!(on_call.notified(BOB), [(false, 0)], "{command}");
+    }
+}
+
+#[test]
+fn acknowledging_all_in_another_room_names_the_rooms_with_open_alerts() {
+    let mut on_call = OnCall::new();
+    on_call.team.types(BOB, "/ack all");
+    assert_eq!(count_in_timeline(&on_call.team, BOB, "No loaded message waits"), 1);
+
+    on_call.fire(&[1]);
+    on_call.team.types(BOB, "/ack all");
+    assert_eq!(count_in_timeline(&on_call.team, BOB, "The open alerts are in deck."), 1);
+    assert_eq!(on_call.notified(BOB), [(true, 0)]);
+}
+
+#[test]
 fn acknowledging_all_says_that_the_server_is_silent() {
     for is_silent in [false, true] {
         let mut on_call = OnCall::new();
