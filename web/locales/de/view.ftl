@@ -165,6 +165,7 @@ view-acknowledgement-unconfirmed = Noch kein Server hat auf deine Bestätigung g
 view-page-over = Der Alarm, der dich in { $room } erreicht hat, ist nicht mehr offen.
 view-open-alerts = Offene Alarme in { $room }: { $count }
 view-pages-silenced = Du hast in { $room } Bereitschaft, hast die Alarme aber stummgeschaltet. Um diese Änderung rückgängig zu machen, gib Folgendes ein: { $command }
+view-pages-blocked = Du hast in { $room } Bereitschaft, hast aber { $nick } blockiert und bekommst deshalb dessen Alarme nicht. Um die Blockierung aufzuheben, gib Folgendes ein: /unignore { $nick }
 view-mute-keeps-pages = Du hast in { $room } Bereitschaft. Das Stummschalten des Raums gilt nicht für seine Alarme.
 view-urgent-silences-pages = Du hast in { $room } Bereitschaft. Die Alarme erreichen dich nicht, solange der Raum stummgeschaltet ist oder „Nicht stören“ oder die Ruhezeit gilt. Um sie immer zu erhalten, gib /alerts urgent on ein.
 view-unsaved = Aus deinen gemerkten Nachrichten entfernt.

@@ -167,6 +167,7 @@ view-acknowledgement-unconfirmed = No server has confirmed your acknowledgement 
 view-page-over = The alert that paged you in { $room } is no longer open.
 view-open-alerts = Open alerts in { $room }: { $count }
 view-pages-silenced = You are on call in { $room }, but have silenced its pages. To undo this change, type { $command }
+view-pages-blocked = You are on call in { $room }, but have blocked { $nick }, which silences its pages. To unblock it, type /unignore { $nick }
 view-mute-keeps-pages = You are on call in { $room }. Muting it doesn't silence its pages.
 view-urgent-silences-pages = You are on call in { $room }. Its pages don't reach you while it is muted, or during do not disturb and quiet hours. To get them at all times, type /alerts urgent on.
 view-unsaved = Removed from your saved messages.

@@ -170,6 +170,7 @@ view-acknowledgement-unconfirmed = Ningún servidor ha respondido aún a tu conf
 view-page-over = La alerta por la que se te avisó en { $room } ya no está abierta.
 view-open-alerts = Alertas abiertas en { $room }: { $count }
 view-pages-silenced = Estás de guardia en { $room }, pero has silenciado sus avisos. Para deshacer este cambio, escribe { $command }
+view-pages-blocked = Estás de guardia en { $room }, pero has bloqueado a { $nick }, lo que silencia sus avisos. Para desbloquearlo, escribe /unignore { $nick }
 view-mute-keeps-pages = Estás de guardia en { $room }. Silenciar la sala no silencia sus avisos.
 view-urgent-silences-pages = Estás de guardia en { $room }. Sus avisos no te llegan mientras la sala esté silenciada, ni durante «No molestar» o las horas de silencio. Para recibirlos siempre, escribe /alerts urgent on.
 view-unsaved = Se quitó de tus mensajes guardados.

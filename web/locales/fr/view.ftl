@@ -169,6 +169,7 @@ view-acknowledgement-unconfirmed = Aucun serveur n’a encore répondu à votre 
 view-page-over = L’alerte que vous avez reçue dans { $room } n’est plus ouverte.
 view-open-alerts = Alertes ouvertes dans { $room } : { $count }
 view-pages-silenced = Vous êtes d’astreinte dans { $room }, mais vous avez mis ses alertes en sourdine. Pour annuler ce changement, tapez { $command }
+view-pages-blocked = Vous êtes d’astreinte dans { $room }, mais vous avez bloqué { $nick }, ce qui met ses alertes en sourdine. Pour le débloquer, tapez /unignore { $nick }
 view-mute-keeps-pages = Vous êtes d’astreinte dans { $room }. La sourdine ne s’applique pas à ses alertes.
 view-urgent-silences-pages = Vous êtes d’astreinte dans { $room }. Ses alertes ne vous parviennent pas tant qu’il est en sourdine, ni en mode « Ne pas déranger » ou pendant les heures calmes. Pour toujours les recevoir, tapez /alerts urgent on.
 view-unsaved = Retiré de vos messages enregistrés.

@@ -154,6 +154,7 @@ view-acknowledgement-unconfirmed = 確認に対するサーバーの応答がま
 view-page-over = { $room } であなたを呼び出したアラートは、未対応ではなくなりました。
 view-open-alerts = { $room } の未対応のアラート: { $count }
 view-pages-silenced = あなたは { $room } のオンコール担当ですが、呼び出しが届かない設定になっています。この変更を取り消すには、{ $command } と入力してください。
+view-pages-blocked = あなたは { $room } のオンコール担当ですが、{ $nick } をブロックしているため呼び出しが届きません。ブロックを解除するには、/unignore { $nick } と入力してください。
 view-mute-keeps-pages = あなたは { $room } のオンコール担当です。ルームをミュートしても呼び出しは止まりません。
 view-urgent-silences-pages = あなたは { $room } のオンコール担当です。ルームのミュート中、おやすみモード中、通知を止める時間帯には呼び出しが届きません。常に受け取るには、/alerts urgent on と入力してください。
 view-unsaved = メッセージの保存を解除しました。

@@ -198,7 +198,7 @@ pub(crate) fn ignore(
     };
 
     let purpose = if switch == Switch::On && person.account.is_bot() {
-        RequestPurpose::Silenced(text, Silencing::Block(person.nick.clone()))
+        RequestPurpose::Silenced(text, Silencing::Block(person.account))
     } else {
         RequestPurpose::Done(text)
     };

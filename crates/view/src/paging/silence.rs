@@ -3,43 +3,80 @@
 use std::collections::BTreeMap;
 
 use chatty_protocol::features::room::paging::{PagingWebhook, Reach};
+use chatty_protocol::features::room::webhooks::NAME_SUFFIX;
+use chatty_protocol::id::AccountId;
 use chatty_protocol::types::strings::name::fold;
 
 use crate::model::EntryKind;
+use crate::preferences::Preferences;
 use crate::requests::paging::Silencing;
 use crate::tr;
 
-/// The rooms in which this user is on call, each with whether any of its pages are silenced now.
-pub(crate) fn rooms_on_call(webhooks: &[PagingWebhook], nick: &str) -> BTreeMap<String, bool> {
-    let mut rooms: BTreeMap<String, bool> = BTreeMap::new();
+/// What a setting means for each room in which the user with this nickname is on call.
+pub(crate) fn notes(
+    silencing: &Silencing,
+    webhooks: &[PagingWebhook],
+    nick: &str,
+    preferences: &Preferences,
+) -> Vec<(EntryKind, String)> {
+    let rooms = rooms_on_call(webhooks, nick).into_iter();
+    rooms.flat_map(|(room, silent)| notes_for_room(silencing, room, &silent, preferences)).collect()
+}
+
+/// The rooms in which this user is on call, each with its webhooks whose pages are silenced now.
+fn rooms_on_call<'a>(
+    webhooks: &'a [PagingWebhook],
+    nick: &str,
+) -> BTreeMap<&'a str, Vec<&'a PagingWebhook>> {
+    let mut rooms: BTreeMap<&str, Vec<&PagingWebhook>> = BTreeMap::new();
     for webhook in webhooks {
         let mut team = webhook.members.iter().chain(&webhook.fallback_members);
         if let Some(member) = team.find(|member| fold(&member.nick) == fold(nick))
-            && let Some(room) = &webhook.room
+            && let Some(room) = webhook.room.as_deref()
         {
-            *rooms.entry(room.clone()).or_default() |= member.reach == Reach::Silenced;
+            let silent = rooms.entry(room).or_default();
+            if member.reach == Reach::Silenced {
+                silent.push(webhook);
+            }
         }
     }
     rooms
 }
 
-/// What a setting means for a room in which the user is on call, if it concerns that room.
-pub(crate) fn note(
+fn notes_for_room(
     silencing: &Silencing,
     room: &str,
-    is_silenced: bool,
-) -> Option<(EntryKind, String)> {
+    silent: &[&PagingWebhook],
+    preferences: &Preferences,
+) -> Vec<(EntryKind, String)> {
+    // A server doesn't say why pages are silenced. A block outlasts undoing any other setting.
+    let mut notes: Vec<_> = silent
+        .iter()
+        .filter(|webhook| preferences.ignored().any(|account| posts_as(webhook, account)))
+        .map(|webhook| blocked(room, webhook))
+        .collect();
+
     match silencing {
-        Silencing::Block(nick) => is_silenced.then(|| silenced(room, &format!("/unignore {nick}"))),
-        Silencing::Mute(muted) if fold(muted) != fold(room) => None,
-        Silencing::Mute(_) if is_silenced => Some(silenced(room, &format!("/unmute {room}"))),
-        Silencing::Mute(_) => {
+        Silencing::Block(account) => {
+            let affected = silent.iter().filter(|webhook| posts_as(webhook, *account));
+            return affected
+                .map(|webhook| silenced(room, &format!("/unignore {}", nick_of(webhook))))
+                .collect();
+        }
+        Silencing::Mute(muted) if fold(muted) != fold(room) => return Vec::new(),
+        Silencing::Mute(_) if silent.is_empty() => {
             let text = tr!(
                 "view-mute-keeps-pages",
                 "You are on call in {room}. Muting it doesn't silence its pages.",
                 room
             );
-            Some((EntryKind::Info, text))
+            notes.push((EntryKind::Info, text));
+        }
+        Silencing::Mute(_) => {
+            let are_all_blocked = notes.len() == silent.len();
+            if !are_all_blocked || preferences.notifications.current().silences_urgent {
+                notes.push(silenced(room, &format!("/unmute {room}")));
+            }
         }
         Silencing::Urgent => {
             let text = tr!(
@@ -47,9 +84,29 @@ pub(crate) fn note(
                 "You are on call in {room}. Its pages don't reach you while it is muted, or during do not disturb and quiet hours. To get them at all times, type /alerts urgent on.",
                 room
             );
-            Some((EntryKind::Error, text))
+            notes.push((EntryKind::Error, text));
         }
     }
+    notes
+}
+
+/// Whether `account` is the author of a webhook's messages. The webhook's ID is the start of it.
+fn posts_as(webhook: &PagingWebhook, account: AccountId) -> bool {
+    account.is_webhook() && format!("{:032x}", account.bits()).starts_with(&webhook.id)
+}
+
+fn nick_of(webhook: &PagingWebhook) -> String {
+    format!("{}{NAME_SUFFIX}", webhook.name)
+}
+
+fn blocked(room: &str, webhook: &PagingWebhook) -> (EntryKind, String) {
+    let text = tr!(
+        "view-pages-blocked",
+        "You are on call in {room}, but have blocked {nick}, which silences its pages. To unblock it, type /unignore {nick}",
+        room,
+        nick = nick_of(webhook)
+    );
+    (EntryKind::Error, text)
 }
 
 fn silenced(room: &str, command: &str) -> (EntryKind, String) {

@@ -3,6 +3,7 @@
 
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::room::paging::AcknowledgeAlerts;
+use chatty_protocol::id::AccountId;
 
 /// What the view wants to find out.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,8 +28,8 @@ pub(crate) enum PagingCheck {
 /// A setting of the user's that can silence their pages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Silencing {
-    /// They have blocked the bot with this nickname, which may be a paging webhook.
-    Block(String),
+    /// They have blocked this bot, which may be a paging webhook.
+    Block(AccountId),
     /// They have muted the room with this name.
     Mute(String),
     /// Their urgent messages obey muting, do not disturb and quiet hours.

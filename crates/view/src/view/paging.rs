@@ -129,12 +129,14 @@ impl View {
                 }
             }
             PagingCheck::Silence(silencing) => {
-                let rooms = silence::rooms_on_call(self.paging.webhooks(), self.session.my_name());
-                for (room, is_silenced) in rooms {
-                    match silence::note(silencing, &room, is_silenced) {
-                        Some((EntryKind::Error, warning)) => self.report_failure(warning),
-                        Some((kind, text)) => self.show_in_active(kind, text),
-                        None => {}
+                let webhooks = self.paging.webhooks();
+                let notes =
+                    silence::notes(silencing, webhooks, self.session.my_name(), &self.preferences);
+                for (kind, text) in notes {
+                    if kind == EntryKind::Error {
+                        self.report_failure(text);
+                    } else {
+                        self.show_in_active(kind, text);
                     }
                 }
             }

@@ -416,6 +416,24 @@ fn user_on_call_is_warned_when_they_block_the_webhook() {
 }
 
 #[test]
+fn warning_after_muting_names_a_block_that_silences_the_pages() {
+    let mut on_call = OnCall::new();
+    on_call.fire(&[1]);
+    let webhook = on_call.alerts().remove(0).author.unwrap().account;
+
+    let team = &mut on_call.team;
+    team.types(BOB, &format!("/block {webhook}"));
+    team.types(BOB, "/mute deck");
+    assert_eq!(count_in_timeline(team, BOB, "To unblock it, type /unignore monitor~hook"), 1);
+    assert_eq!(count_in_timeline(team, BOB, "type /unmute deck"), 0);
+
+    team.types(BOB, "/unignore monitor~hook");
+    team.types(BOB, "/unmute deck");
+    team.types(BOB, "/mute deck");
+    assert_eq!(count_in_timeline(team, BOB, "Muting it doesn't silence its pages."), 1);
+}
+
+#[test]
 fn user_on_call_is_told_whether_muting_silences_their_pages() {
     let mut team = OnCall::new().team;
     team.types(BOB, "/mute galley");
