@@ -85,6 +85,7 @@ urgent-acknowledged = Bestätigt von { $done }
 urgent-waiting = Wartet auf { $waiting }
 urgent-undelivered = Noch nicht zugestellt an: { $sites }
 urgent-show = Anzeigen
+urgent-more = +{ $count } weitere
 urgent-hide = Bis zur nächsten Erinnerung ausblenden
 urgent-room-hint = Erwähne mit @, wer bestätigen soll
 urgent-direct-hint = Wird bis zur Bestätigung wiederholt

@@ -98,6 +98,7 @@ urgent-acknowledged = Acknowledged by { $done }
 urgent-waiting = Waiting for { $waiting }
 urgent-undelivered = Not yet delivered to { $sites }
 urgent-show = Show
+urgent-more = +{ $count } more
 urgent-hide = Hide until the next reminder
 urgent-room-hint = @mention who must acknowledge it
 urgent-direct-hint = Repeats until it is acknowledged

@@ -87,6 +87,7 @@ urgent-acknowledged = Confirmado por { $done }
 urgent-waiting = Sin confirmar: { $waiting }
 urgent-undelivered = Aún no entregado en { $sites }
 urgent-show = Ver
+urgent-more = +{ $count } más
 urgent-hide = Ocultar hasta el próximo recordatorio
 urgent-room-hint = @menciona a quien deba confirmarlo
 urgent-direct-hint = Se repite hasta que se confirme

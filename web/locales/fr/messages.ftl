@@ -89,6 +89,7 @@ urgent-acknowledged = Lecture confirmée par { $done }
 urgent-waiting = En attente : { $waiting }
 urgent-undelivered = Pas encore reçu par { $sites }
 urgent-show = Afficher
+urgent-more = +{ $count } de plus
 urgent-hide = Masquer jusqu’au prochain rappel
 urgent-room-hint = @mentionnez qui doit confirmer la lecture
 urgent-direct-hint = Répété jusqu’à confirmation de lecture

@@ -71,6 +71,7 @@ urgent-acknowledged = 確認済み：{ $done }
 urgent-waiting = 確認待ち：{ $waiting }
 urgent-undelivered = { $sites }には未配信
 urgent-show = 表示
+urgent-more = ほか { $count } 件
 urgent-hide = 次のリマインダーまで非表示
 urgent-room-hint = 確認してほしい人を@でメンション
 urgent-direct-hint = 確認されるまで繰り返し通知

@@ -6,7 +6,7 @@ import type { Action, ChatNotification, Snapshot } from "../types";
 import type { ChatSession } from "./chat-session";
 import { threadEntries } from "./messages/message-actions";
 import { clearNotifications, isNotifyingEnabled, notify, shouldOfferNotifications } from "./notifications";
-import { currentBanner, settledConversations, stillFollowed } from "./paging/outdated";
+import { settledConversations, stillFollowed, waitingBanners } from "./paging/outdated";
 import { withFullNames } from "./people/notification-names";
 import { syncPush } from "./push";
 import { parseRoute } from "./routing/route";
@@ -131,11 +131,13 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
   }, [isWanted]);
 
   const alert = latest && !deepEqual(latest.conversation, active?.id) ? latest : null;
-  const banner = currentBanner(urgent, earlier, notified);
+  const banners = waitingBanners(urgent, earlier, notified);
+  const banner = banners.at(-1) ?? null;
   return {
     hasOffer: hasReason && shouldOfferNotifications(),
     alert,
     urgent: banner,
+    moreUrgent: Math.max(banners.length - 1, 0),
     hideUrgent: () => {
       if (banner) removeUrgent(banner);
     },

@@ -29,7 +29,7 @@ interface Props {
 /** What the user must know. `outageMs` is how long the session has been disconnected. */
 export function Banners({ snapshot, notifications, outageMs }: Props & { outageMs: number }) {
   const { go } = useNavigation();
-  const { alert, urgent, hideUrgent } = notifications;
+  const { alert, urgent, moreUrgent, hideUrgent } = notifications;
   return (
     <>
       <ConnectionBanner connectionState={snapshot.connection} sinceMs={outageMs} />
@@ -44,7 +44,14 @@ export function Banners({ snapshot, notifications, outageMs }: Props & { outageM
           </button>
         )}
       </div>
-      {urgent && <UrgentBanner message={urgent} open={() => go(openingOf(urgent))} dismiss={hideUrgent} />}
+      {urgent && (
+        <UrgentBanner
+          message={urgent}
+          more={moreUrgent}
+          open={() => go(openingOf(urgent))}
+          dismiss={hideUrgent}
+        />
+      )}
     </>
   );
 }

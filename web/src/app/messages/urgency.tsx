@@ -60,12 +60,14 @@ export function Acknowledgements({ urgency, acknowledge }: { urgency: Urgency; a
 
 interface BannerProps {
   message: ChatNotification;
+  /** How many earlier notifications wait behind this one. */
+  more: number;
   open: () => void;
   dismiss: () => void;
 }
 
 /** Works without permission to notify, and returns with each reminder. */
-export function UrgentBanner({ message, open, dismiss }: BannerProps) {
+export function UrgentBanner({ message, more, open, dismiss }: BannerProps) {
   return (
     <div class="banner warning urgent-banner">
       <p role="alert" key={message.round}>
@@ -75,6 +77,7 @@ export function UrgentBanner({ message, open, dismiss }: BannerProps) {
         </b>{" "}
         <bdi>{message.text}</bdi>
       </p>
+      {more > 0 && <b class="more-urgent">{t("urgent-more", { count: more })}</b>}
       <button class="secondary" onClick={open}>
         {t("urgent-show")}
       </button>

@@ -10,14 +10,14 @@ const isOver = (message: NotifiedMessage): boolean => !message.is_waiting && mes
 export const stillFollowed = (all: ChatNotification[], notified: NotifiedMessage[]): ChatNotification[] =>
   all.filter((urgent) => notified.some(({ link }) => link === urgent.link));
 
-/** What the banner should say now: the newest notification that still waits, if any. `earlier` has the oldest first. */
-export function currentBanner(
+/** What the banner should say for each notification that still waits. `earlier` and the result have the oldest first. */
+export function waitingBanners(
   latest: ChatNotification | null,
   earlier: ChatNotification[],
   notified: NotifiedMessage[],
-): ChatNotification | null {
+): ChatNotification[] {
   const banners = [...stillFollowed(earlier, notified), latest].map((urgent) => bannerOf(urgent, notified));
-  return banners.findLast((banner) => banner !== null) ?? null;
+  return banners.filter((banner) => banner !== null);
 }
 
 function bannerOf(urgent: ChatNotification | null, notified: NotifiedMessage[]): ChatNotification | null {

@@ -48,7 +48,7 @@ test("the banner says that push is turned off, and does not offer to set up ntfy
   expect(await button(page, "Set up ntfy").count()).toBe(0);
 });
 
-test("the banner of an older page returns when the newer one is over", async () => {
+test("an older page is counted in the banner, and returns when the newer one is over", async () => {
   const page = await chatty.open();
   const waiting = { is_waiting: true, other_alerts: 0 };
   const older = { link: "message/disk", conversation: { room: "room-watch-plan" }, ...waiting };
@@ -61,9 +61,11 @@ test("the banner of an older page returns when the newer one is over", async () 
     }, message);
     await banner.getByText(message.link).waitFor();
   }
+  await banner.getByText(/\+\D*1\D+more/).waitFor();
 
   await update(page, { paging: { notified: [older, { ...newer, is_waiting: false }] } });
   await banner.getByText(older.link).waitFor();
+  expect(await banner.locator(".more-urgent").count()).toBe(0);
 
   await banner.locator(".icon-button").click();
   await banner.waitFor({ state: "detached" });
