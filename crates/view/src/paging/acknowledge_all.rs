@@ -45,7 +45,10 @@ pub(crate) fn request_for_active_room(conversations: &Conversations) -> Option<A
 
 /// The error for an `/ack` that has found nothing.
 pub(crate) fn nothing_to_acknowledge() -> String {
-    tr!("view-nothing-to-acknowledge", "No loaded message waits for your acknowledgement.")
+    tr!(
+        "view-nothing-to-acknowledge",
+        "No loaded message waits for your acknowledgement. /ack all also acknowledges older alerts."
+    )
 }
 
 impl AcknowledgeAll {

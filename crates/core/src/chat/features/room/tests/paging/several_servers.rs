@@ -418,3 +418,19 @@ fn keyed_report_to_all_servers_at_once_is_one_message_for_each_outage() {
         setup.succeeds(0, &resolve);
     }
 }
+
+#[test]
+fn resolution_is_refused_if_it_arrives_together_with_a_message_that_a_server_has_missed() {
+    let mut setup = Setup::new();
+    let fire = setup.keyed(firing(1));
+    let resolve = setup.keyed(resolved(1));
+    setup.cluster.isolate_third();
+    setup.cluster.pass(10_000);
+    setup.succeeds(0, &fire);
+
+    let sender = setup.start(1, &resolve);
+    setup.cluster.pass(100);
+    assert_must_retry(&setup.response(&sender));
+    setup.cluster.heal();
+    assert_eq!(setup.states(), [Firing]);
+}

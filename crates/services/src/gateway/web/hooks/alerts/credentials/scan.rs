@@ -296,6 +296,11 @@ mod tests {
             (r#"Get \"/?token=SECRET4\": refused"#, r#"Get \"/?token=[hidden]\": refused"#),
             ("run --token\tabc now", "run --token\t[hidden] now"),
             ("curl -u bob:abc https://a.test", "curl -u [hidden] https://a.test"),
+            ("curl -ubob:abc https://a.test", "curl -u[hidden] https://a.test"),
+            (
+                r#"{"Name":"DB_PASSWORD","Type":"S","Value":"abc"}"#,
+                r#"{"Name":"DB_PASSWORD","Type":"S","Value":"[hidden]"}"#,
+            ),
             ("curl -su 'bob@a.test:a b' -v", "curl -su '[hidden]' -v"),
             (r#"["curl","--user","bob:abc"]"#, r#"["curl","--user","[hidden]"]"#),
             ("password:\n  abc\nuser: ann", "password:\n  [hidden]\nuser: ann"),

@@ -34,6 +34,15 @@ fn value_of_option(text: &str, dash: usize, follows_curl: bool) -> Option<Range<
     let after_name = text[dash..].trim_start_matches(is_name_character);
     let option = &text[dash..text.len() - after_name.len()];
     let name = option.trim_start_matches('-');
+
+    // The login can follow `-u` without a space.
+    if let Some(login) = text[dash..].strip_prefix("-u").filter(|_| follows_curl)
+        && starts_with_login(login)
+    {
+        let start = text.len() - login.len();
+        return Some(start..start + bare_value(login).len());
+    }
+
     let takes_login = follows_curl && is_login_option(option);
     let sensitivity = Sensitivity::of(name);
     let is_switch = SWITCH_PREFIXES.into_iter().any(|prefix| name.starts_with(prefix));

@@ -17,7 +17,12 @@ pub(super) fn name_of_value(text: &str) -> Option<&str> {
         strip_word(label, "name").is_some() || strip_word(label, "key").is_some()
     })?;
     let name = field[separator + 1..].trim_start_matches(is_padding);
-    (!name.contains(is_padding)).then_some(name)
+    let Some((name, others)) = name.split_once(['"', '\\']) else {
+        return (!name.contains(is_padding)).then_some(name);
+    };
+
+    // Further fields of the same object, such as a type, may stand between the two.
+    (!name.contains(is_padding) && !others.contains(['{', '}', '<', '>'])).then_some(name)
 }
 
 /// Removes a word from the end of a text, in any case.
