@@ -1,1 +1,0 @@
-import{t as a,u as b}from"./part-chunk-ZPLMVWXW.js";import"./part-chunk-OSUO6QJ5.js";import"./part-chunk-FNX3764C.js";import"./part-chunk-5NCGDE7V.js";import"./part-chunk-ASSSXSR5.js";export{b as App,a as renderFirstScreen};
