@@ -36,6 +36,8 @@ const REGISTRATION_LIMIT: Duration = Duration::from_secs(60);
 const PING_AFTER: Duration = Duration::from_secs(60);
 /// How long a silent client has after that `PING` to send anything, before it is disconnected.
 const PONG_LIMIT: Duration = Duration::from_secs(90);
+/// How long a client that was sent to another server has to notice that, and stop sending.
+const LAST_MESSAGES_LIMIT: Duration = Duration::from_secs(1);
 /// Pending output is written once it has this many bytes, even if there is more input to handle.
 const WRITE_BYTES: usize = 32 * 1024;
 
@@ -89,6 +91,12 @@ pub async fn serve<H: Host>(host: H, settings: Arc<Settings>) {
     connection.client.out.send(&Message::new("", "ERROR").text(reason));
     // The client may be gone already.
     let _ = connection.flush().await;
+
+    // The client goes on sending until it sees the end, and it won't send those messages again.
+    if connection.messages.replay.is_sent_away {
+        Box::pin(connection.host.end_output()).await;
+        let _ = Box::pin(connection.forward_messages_until(None, LAST_MESSAGES_LIMIT)).await;
+    }
 }
 
 impl<H: Host> Connection<H> {
@@ -131,18 +139,26 @@ impl<H: Host> Connection<H> {
         if deadline <= self.host.elapsed() { Box::pin(self.on_deadline()).await } else { Ok(()) }
     }
 
-    /// Waits for at most `limit` for the `PONG` with this token, and returns whether it came. This
-    /// is used just before the connection closes.
+    /// Forwards the client's messages to the server just before the connection closes, because the
+    /// client won't send them again. Its other commands are ignored.
     ///
-    /// Meanwhile, the client's messages are still sent on to the server, because the client won't
-    /// send them again. Its other commands are ignored.
-    pub(crate) async fn send_until_pong(&mut self, token: &str, limit: Duration) -> Outcome<bool> {
+    /// This ends when the client disconnects, after `limit`, or at a `PONG` with `pong_token`.
+    /// Returns whether that `PONG` came.
+    pub(crate) async fn forward_messages_until(
+        &mut self,
+        pong_token: Option<&str>,
+        limit: Duration,
+    ) -> Outcome<bool> {
         let deadline = self.host.elapsed() + limit;
         while self.host.elapsed() < deadline {
             while let Some(line) = self.reader.next_line() {
                 let Ok(line) = line else { continue };
                 match line.command.as_str() {
-                    "PONG" if line.params.iter().any(|param| param == token) => return Ok(true),
+                    "PONG"
+                        if line.params.iter().any(|param| Some(param.as_str()) == pong_token) =>
+                    {
+                        return Ok(true);
+                    }
                     "PRIVMSG" | "NOTICE" => self.on_line(line).await?,
                     _ => {}
                 }

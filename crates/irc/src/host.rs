@@ -126,6 +126,12 @@ pub trait Host: Send {
     /// Writes complete lines to the client.
     fn write(&mut self, lines: Vec<u8>) -> impl Future<Output = Result<(), Disconnected>> + Send;
 
+    /// Writes what is pending, and lets the client see the end of the connection. What the client
+    /// has sent until then can still be read. By default, the client only sees the end afterwards.
+    fn end_output(&mut self) -> impl Future<Output = ()> + Send {
+        std::future::ready(())
+    }
+
     /// Opens a session, after closing the current one.
     fn open_session(&mut self) -> impl Future<Output = Result<(), Rejection>> + Send;
 

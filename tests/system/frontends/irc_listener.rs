@@ -143,6 +143,28 @@ fn stopping_server_tells_its_clients_and_ends_its_visitors() {
 }
 
 #[test]
+fn message_that_crosses_the_goodbye_of_a_draining_server_is_delivered() {
+    let cluster = TestCluster::up_with_irc(3);
+    let [mut ann, mut bob] = [("s3", "ann"), ("s1", "bob")].map(|(server, nick)| {
+        let mut client = cluster.irc(server, nick);
+        client.command("JOIN #tea");
+        client
+    });
+
+    std::thread::scope(|scope| {
+        scope.spawn(move || {
+            bob.expect("ERROR");
+            bob.send("PRIVMSG #tea :still on its way");
+            assert_eq!(bob.read_to_end(), []);
+        });
+        cluster.ok(&["drain", "s1"]);
+    });
+
+    let lines = ann.read_until("bob's QUIT", |line| line.command == "QUIT");
+    assert!(lines.iter().any(|line| line.text() == "still on its way"), "{lines:?}");
+}
+
+#[test]
 fn clients_stay_connected_when_a_server_joins() {
     let cluster = TestCluster::up_with_irc(1);
     let mut ann = cluster.irc("s1", "ann");

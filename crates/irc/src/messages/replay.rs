@@ -218,7 +218,8 @@ impl<H: Host> Connection<H> {
         let token = replay.ping_token();
         self.client.out.send(&Message::new("", "PING").text(&token));
         self.flush().await?;
-        let is_confirmed = self.send_until_pong(&token, LAST_CONFIRMATION_LIMIT).await?;
+        let is_confirmed =
+            self.forward_messages_until(Some(&token), LAST_CONFIRMATION_LIMIT).await?;
 
         // Don't wait for a response. The server saves the cursor at once, but its response may wait
         // for a disk that hangs.

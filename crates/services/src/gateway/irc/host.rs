@@ -239,6 +239,12 @@ impl Host for &mut IrcHost<'_> {
         if self.unwritten.len() < WRITE_BYTES { Ok(()) } else { Box::pin(self.flush()).await }
     }
 
+    async fn end_output(&mut self) {
+        // The client may be gone.
+        let _ = timeout(CLOSE_LIMIT, self.flush()).await;
+        let _ = timeout(CLOSE_LIMIT, self.transport.end_output()).await;
+    }
+
     async fn open_session(&mut self) -> Result<(), Rejection> {
         self.retire_session();
         self.end_closed_session().await;

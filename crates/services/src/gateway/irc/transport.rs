@@ -134,6 +134,14 @@ impl Transport {
         self.close().await;
     }
 
+    /// Closes the connection in the direction of the client. Later writes fail.
+    pub(super) async fn end_output(&mut self) -> io::Result<()> {
+        match self {
+            Self::Stream(stream) => stream.shutdown().await,
+            Self::WebSocket(socket, _) => socket.close().await.map_err(io::Error::other),
+        }
+    }
+
     /// Closes the connection without losing what was written.
     pub(super) async fn close(&mut self) {
         match self {
