@@ -86,7 +86,7 @@ impl Client {
         self.send_server_notice(text);
     }
 
-    fn send_server_notice(&mut self, text: &str) {
+    pub(crate) fn send_server_notice(&mut self, text: &str) {
         self.out.send(&self.server_line("NOTICE").param(self.nick()).text(text));
     }
 

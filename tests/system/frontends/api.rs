@@ -40,7 +40,7 @@ fn messages_are_sent_changed_and_read_as_on_the_command_line() {
     assert_eq!((members.len(), &own["member"], &own["away"]), (2, &json!(true), &json!(true)));
 
     let first = api.send("lobby", "green tea");
-    assert_eq!(first["level"], "replicated");
+    assert_eq!((&first["level"], first.get("warning")), (&json!("replicated"), None));
     let reply = |to: &Value, text| {
         api.json(&format!("POST {LOBBY}"), &json!({"text": text, "reply_to": to["mid"]})).ok()
     };
@@ -75,6 +75,15 @@ fn messages_are_sent_changed_and_read_as_on_the_command_line() {
     assert_eq!(texts(&found), ["black tea", "white tea"]);
     api.ok("DELETE /rooms/lobby/membership");
     assert_eq!(api.ok("GET /rooms")["rooms"][0]["joined"], false);
+}
+
+#[test]
+fn receipt_warns_of_too_many_mentions() {
+    let cluster = TestCluster::up(1);
+    let api = Api::of(&cluster, &cluster.user("ann"));
+    let names: Vec<_> = (1..=17).map(|number| format!("@kid{number}")).collect();
+    let receipt = api.send("lobby", &names.join(" "));
+    assert!(receipt["warning"].as_str().unwrap().contains("only the first 16"), "{receipt}");
 }
 
 #[test]

@@ -177,6 +177,21 @@ fn rate_limit_slows_a_paste_down_without_losing_or_reordering_lines() {
 }
 
 #[test]
+fn sender_of_too_many_mentions_is_warned_on_irc_and_in_the_shell() {
+    let cluster = TestCluster::up_with_irc(1);
+    let ann = founder(&cluster);
+    let mut bob = in_tea(&cluster, "s1", "bob", "");
+    let text = (1..=17).map(|number| format!("@kid{number}")).collect::<Vec<_>>().join(" ");
+
+    let replies = bob.command(&format!("PRIVMSG #tea :{text}"));
+    assert!(replies[0].text().contains("only the first 16"), "{replies:?}");
+
+    let ran = ann.run(&["send", "tea", &text]);
+    assert!(ran.errors.contains("only the first 16"), "{ran:?}");
+    assert_eq!(ann.history("tea"), [text.clone(), text]);
+}
+
+#[test]
 fn message_to_another_room_is_refused_and_creates_none() {
     let cluster = TestCluster::up_with_irc(1);
     let ann = founder(&cluster);

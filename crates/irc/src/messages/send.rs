@@ -14,6 +14,7 @@ use chatty_protocol::features::timeline::signals::{SendSignal, Signal};
 use chatty_protocol::features::timeline::tagged::SendTagged;
 use chatty_protocol::id::RequestId;
 use chatty_protocol::session::{Level, Request, Send, Target, by_id};
+use chatty_protocol::types::mentioned;
 use chatty_protocol::types::message::Reply;
 use chatty_protocol::types::message_style::Manner;
 
@@ -186,6 +187,13 @@ impl<H: Host> Connection<H> {
         }
 
         let to = self.resolve_target(target).await?;
+        if target.starts_with('#')
+            && !draft.is_notice
+            && let Some(warning) = mentioned::limit_warning(&stored)
+        {
+            self.client.send_server_notice(&format!("{target}: {warning}"));
+        }
+
         let reply = if tags.is_empty() {
             None
         } else {

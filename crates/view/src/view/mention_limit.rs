@@ -37,8 +37,8 @@ impl View {
         line: &Line,
         entry: &RawEntry,
     ) -> Option<String> {
-        // Piped mode, which has no Activity, must print what it always has.
-        if !self.session.wants_activity() {
+        // Piped mode, which has no capabilities, must print what it always has.
+        if !self.session.wants_activity() && !self.wants_pages {
             return None;
         }
 

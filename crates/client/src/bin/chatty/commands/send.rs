@@ -23,6 +23,7 @@ use chatty_protocol::event::TEXT_BYTES_MAX;
 use chatty_protocol::features::majority::CUT_OFF_NOTICE;
 use chatty_protocol::session::check_text;
 use chatty_protocol::types::content::Kind;
+use chatty_protocol::types::mentioned;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 
@@ -267,6 +268,11 @@ async fn send_and_check_room(
     Ok(Acknowledged { state: sent?, new_room_warning })
 }
 
+/// Warns if a message mentions more users than it can notify. A direct message mentions nobody.
+fn mention_warning(to: &Target, text: &str) -> Option<String> {
+    to.room_name().and_then(|_| mentioned::limit_warning(text))
+}
+
 /// Prints the JSON object for a single message that has failed, and returns the command's error.
 fn refuse_single(
     out: Printer,
@@ -361,6 +367,9 @@ async fn send_text(
     print_receipt(out, SINGLE_MESSAGE_LINE, &state)?;
     if let Some(warning) = &new_room_warning {
         printer::note(warning);
+    }
+    if let Some(warning) = mention_warning(&to, &text) {
+        printer::note(&warning);
     }
 
     restored.wait_for_answers(out, &mut events).await?;
@@ -672,6 +681,9 @@ pub async fn stdin(
                 Some(line) => {
                     let Some(text) = progress.on_line(out, line)? else { continue };
                     let number = progress.lines_read;
+                    if let Some(warning) = mention_warning(&to, &text) {
+                        printer::note(&format!("line {number}: {warning}"));
+                    }
                     submitting = Some(Submission::new(number, &chat, &to, text, level, &extras));
                 }
             },

@@ -142,7 +142,7 @@ pub(super) async fn post(
     if status.state != FileState::Replicated {
         sent.level = Level::Stored;
     }
-    Ok(Json(Receipt::new(destination.conversation.name, &sent)))
+    Ok(Json(Receipt::new(destination.conversation.name, text, &sent)))
 }
 
 /// Stores the parts of a message's file that this server lacks. Then waits briefly for the file to

@@ -19,8 +19,8 @@ use chatty_core::session::{ErrorReason, Item, Level, Request, Send, Sent, Target
 use chatty_core::types::annotation::check_reaction;
 use chatty_core::types::content::{Kind, forward_text};
 use chatty_core::types::message::{Extras, MessageRef, Reply};
-use chatty_core::types::message_link;
 use chatty_core::types::strings::name::fold;
+use chatty_core::types::{mentioned, message_link};
 use chatty_runtime::gateway::local::Rejection;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -69,18 +69,25 @@ pub(super) struct Receipt {
     level: &'static str,
     /// How many servers are known to have it.
     replicas: u16,
+    /// Present if the text mentions more users than a message can notify. It says what to do.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    warning: Option<String>,
 }
 
 impl Receipt {
-    /// Creates the receipt from the core's response. `room` is the conversation's name.
-    pub(super) fn new(room: String, sent: &Sent) -> Self {
+    /// Creates the receipt from the core's response. `room` is the conversation's name, and `text`
+    /// is what the sender has written.
+    pub(super) fn new(room: String, text: &str, sent: &Sent) -> Self {
         let level = match sent.level {
             Level::Replicated => "replicated",
             Level::Stored => "stored",
         };
         let mid = sent.mid.to_string();
         let key = sent.key.to_string();
-        Self { room, mid, key, level, replicas: sent.replicas }
+
+        // A direct message mentions nobody.
+        let warning = if sent.to.is_none() { mentioned::limit_warning(text) } else { None };
+        Self { room, mid, key, level, replicas: sent.replicas, warning }
     }
 }
 
@@ -287,7 +294,7 @@ pub(super) async fn send(
     extras.is_thread_only = message.thread_only;
     extras.is_urgent = message.urgent;
     let sent = destination.post(&mut call, &message.text, &extras).await?;
-    Ok(Json(Receipt::new(destination.conversation.name, &sent)))
+    Ok(Json(Receipt::new(destination.conversation.name, &message.text, &sent)))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -319,7 +326,7 @@ pub(super) async fn forward(
     let sent = destination
         .post(&mut call, &text, &Extras::default().of_kind(Kind::Forward(original)))
         .await?;
-    Ok(Json(Receipt::new(destination.conversation.name, &sent)))
+    Ok(Json(Receipt::new(destination.conversation.name, &forward.comment, &sent)))
 }
 
 /// Handles `DELETE /rooms/{room}/messages/{mid}/preview`: removes the message's link preview.

@@ -106,7 +106,7 @@ pub(super) async fn create(
     let to = Destination::of(&mut call, None, None).await?;
     let extras = Extras::default().of_kind(Kind::Poll);
     let sent = to.post(&mut call, &text, &extras).await?;
-    Ok(Json(Receipt::new(to.conversation.name, &sent)))
+    Ok(Json(Receipt::new(to.conversation.name, &text, &sent)))
 }
 
 /// Replaces the caller's vote in the poll in the path.

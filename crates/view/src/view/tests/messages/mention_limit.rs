@@ -84,7 +84,15 @@ fn no_note_follows_mentions_within_the_limit_or_those_of_another_user() {
 }
 
 #[test]
-fn front_end_without_activity_gets_no_note_about_the_limit() {
+fn plain_mode_is_told_of_the_limit() {
+    let mut app = in_class(KIDS);
+    app.view = app.view.with_all_except(&[crate::Capability::Activity]);
+    app.receives(&at_limit(ME, &names(17)));
+    assert!(app.texts()[1].starts_with("Not notified"), "{:?}", app.texts());
+}
+
+#[test]
+fn front_end_without_capabilities_gets_no_note_about_the_limit() {
     let mut app = in_class(KIDS);
     app.receives(&at_limit(ME, &names(18)));
     assert_eq!(app.texts(), [names(18)]);
