@@ -91,6 +91,11 @@ fn full_disk_is_reported_by_the_other_servers_until_there_is_space() {
     {
         volume.fill(left_mib).expect("it is filled");
         wait_for_problems(&cluster, cluster.base_port(), &[problem]);
+
+        let strict = cluster.user("ann").run(&["status", "--strict"]);
+        assert_eq!(strict.status.success(), left_mib > 0, "{strict:?}");
+        assert_eq!(strict.errors.contains("s2 can't write"), left_mib == 0, "{strict:?}");
+
         volume.empty().expect("it was filled");
         wait_for_problems(&cluster, cluster.base_port(), &[]);
     }

@@ -512,7 +512,7 @@ pub enum Command {
     Audit(crate::commands::audit::Arguments),
     /// Show the status of every server. Fails if none responds.
     Status {
-        /// Fail unless every server is ready and connected to all the others.
+        /// Fail unless every server is ready, can write, and is connected to all the others.
         #[arg(long)]
         strict: bool,
         /// Leave out the sites that are away.

@@ -93,19 +93,15 @@ pub async fn run(args: &Args, cluster: &Cluster, out: Printer) -> Result<(), Tro
     report(out, Problem::merge(problem_lists.iter().flatten()), Problem::merge(&warnings))
 }
 
-/// Prints the problems that these servers report, if any, on standard error. `servers` has names
-/// and addresses.
-pub async fn note_problems(cluster: &Cluster, servers: &[(String, String)]) {
+/// The problems that these servers report. `servers` has names and addresses.
+pub async fn reported_problems(cluster: &Cluster, servers: &[(String, String)]) -> Vec<Problem> {
     let results = survey::ask_all(servers, |address, limit| {
         let cluster = cluster.clone();
         async move { query_health(&cluster, &address, limit).await }
     })
     .await;
 
-    let reported = results.iter().flatten().flat_map(|report| &report.problems);
-    for Problem { summary, code, .. } in Problem::merge(reported) {
-        printer::note(&format!("problem: {summary} [{code}]"));
-    }
+    Problem::merge(results.iter().flatten().flat_map(|report| &report.problems))
 }
 
 /// The problem that no server answers. After a timeout the servers may well be running behind a

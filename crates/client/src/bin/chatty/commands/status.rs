@@ -25,6 +25,7 @@ use chatty_protocol::features::admin::sites::{LinkDetails, NetworkStatus};
 use chatty_protocol::session::{LinkReport, Report, ServerReport};
 use chatty_protocol::types::disk_health::DiskHealth;
 use chatty_protocol::types::file::format_size;
+use chatty_protocol::types::problem::Problem;
 use chatty_protocol::types::site::MAIN_SITE;
 use chatty_protocol::types::strings::calendar::utc_minute;
 use serde::Serialize;
@@ -43,6 +44,8 @@ const READY: &str = "ready";
 const DOWN: &str = "down";
 /// The state of a link that works.
 const UP: &str = "up";
+/// The codes of the problems that keep a server from storing messages, although it is `ready`.
+const CANNOT_WRITE: [&str; 2] = ["disk_full", "disk_failing"];
 /// A server's correction of its clock is only shown if it exceeds this.
 const CLOCK_TOLERANCE_MS: u64 = 2000;
 /// The entry in a server's room list that combines all direct messages, and the rooms that are not
@@ -212,8 +215,15 @@ async fn query_all(cluster: &Cluster, logs: Logs) -> Vec<ServerObject> {
 pub enum HealthRequirement {
     /// At least one server answers.
     One,
-    /// Every server is ready and connected to all others.
+    /// Every server is ready, can write to its disk, and is connected to all others.
     All,
+}
+
+/// The answers of all servers.
+struct Answers {
+    servers: Vec<ServerReport>,
+    /// The names and addresses of the servers that answered the first query.
+    nearby: Vec<(String, String)>,
 }
 
 /// Prints every server's status, and fails unless the requirement is met. `away` names the servers
@@ -224,31 +234,48 @@ pub async fn run(
     requirement: HealthRequirement,
     away: &[String],
 ) -> Result<(), Trouble> {
-    let mut servers = query_and_print(cluster, out).await?;
+    let mut answers = query_and_print(cluster, out).await?;
 
     // The given servers may all have been replaced. Try those that earlier sessions learned of.
-    if are_all_down(&servers) {
+    if are_all_down(&answers.servers) {
         let learned =
             Cluster { servers: cluster.learned_servers(), seeds: Vec::new(), ..cluster.clone() };
-        servers = query_and_print(&learned, out).await?;
+        answers = query_and_print(&learned, out).await?;
     }
+    let Answers { mut servers, nearby } = answers;
     if are_all_down(&servers) {
         return Err(Trouble::Say("no server of the cluster answers".into()));
+    }
+
+    let is_strict = requirement == HealthRequirement::All;
+    if out.is_json() && !is_strict {
+        return Ok(());
+    }
+
+    // A server is `ready` even while its disk hangs, so the states alone could mislead. The nearby
+    // servers also report the problems of the distant ones that they are linked to.
+    let reported = super::health::reported_problems(cluster, &nearby).await;
+    if !out.is_json() {
+        for Problem { summary, code, .. } in &reported {
+            printer::note(&format!("problem: {summary} [{code}]"));
+        }
     }
 
     for report in servers.iter_mut().filter_map(|server| server.report.as_mut()) {
         report.links.retain(|link| !away.contains(&link.server));
     }
 
-    let problems = problems(&servers);
-    if requirement == HealthRequirement::All && !problems.is_empty() {
-        return Err(Trouble::Say(problems.join("; ")));
+    let mut problems = problems(&servers);
+    for Problem { server, code, .. } in &reported {
+        if CANNOT_WRITE.contains(&code.as_str()) && !away.contains(server) {
+            problems.push(format!("{server} can't write to its disk"));
+        }
     }
-    Ok(())
+    if is_strict && !problems.is_empty() { Err(Trouble::Say(problems.join("; "))) } else { Ok(()) }
 }
 
-/// Queries all servers, prints the status of each, and returns their reports.
-async fn query_and_print(cluster: &Cluster, out: Printer) -> Result<Vec<ServerReport>, Trouble> {
+/// Queries all servers, and prints the status of each.
+async fn query_and_print(cluster: &Cluster, out: Printer) -> Result<Answers, Trouble> {
     let mut servers = Vec::new();
     let mut nearby = Vec::new();
     let logs = if out.is_json() { Logs::Listed } else { Logs::Summed };
@@ -259,13 +286,7 @@ async fn query_and_print(cluster: &Cluster, out: Printer) -> Result<Vec<ServerRe
         }
         servers.push(object.server);
     }
-
-    // A server is `ready` even while its disk hangs, so the states alone could mislead a reader.
-    // The nearby servers also report the problems of the distant ones that they are linked to.
-    if !out.is_json() {
-        super::health::note_problems(cluster, &nearby).await;
-    }
-    Ok(servers)
+    Ok(Answers { servers, nearby })
 }
 
 /// Whether no server answered. That is also true of an empty list.
