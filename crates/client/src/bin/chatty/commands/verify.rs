@@ -377,8 +377,13 @@ fn first_difference(statuses: &[Status]) -> Option<String> {
             let in_first = first_rooms.get(room);
             let in_other = other_rooms.get(room);
             if in_first != in_other {
+                // In a chat with external members, this entry stands for all rooms too.
+                let what = match room.as_str() {
+                    DIRECT_MESSAGES => "a direct conversation or an unlisted room".to_owned(),
+                    room => format!("room {room}"),
+                };
                 return Some(format!(
-                    "room {room} differs: {} has {}, {} has {}",
+                    "{what} differs: {} has {}, {} has {}",
                     first.server,
                     describe_contents(in_first),
                     other.server,
@@ -458,6 +463,14 @@ mod tests {
     fn direct_messages_are_no_room() {
         let status = status_with("s1", &[("lobby", 2, 7), ("tea", 1, 9), (DIRECT_MESSAGES, 3, 1)]);
         assert_eq!(room_count(&status), 2);
+    }
+
+    #[test]
+    fn difference_in_the_combined_entry_names_no_room() {
+        let all = [("s1", 3), ("s2", 4)]
+            .map(|(server, messages)| status_with(server, &[(DIRECT_MESSAGES, messages, 1)]));
+        let difference = first_difference(&all).unwrap();
+        assert!(difference.starts_with("a direct conversation or an unlisted room differs"));
     }
 
     #[test]
