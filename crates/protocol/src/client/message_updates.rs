@@ -47,6 +47,12 @@ impl SeenUpdates {
         is_new
     }
 
+    /// Forgets all deletions, because a restore may have lost them. The reported actions stay.
+    pub(super) fn forget_deletions(&mut self) {
+        self.order.retain(|seen| seen.is_of_change() && *seen != erasure_marker(seen.account));
+        self.seen = self.order.iter().copied().collect();
+    }
+
     /// Whether a message is known to be deleted, alone or with all messages of its sender.
     fn knows_deletion(&self, message: &Identity) -> bool {
         self.seen.contains(message) || self.seen.contains(&erasure_marker(message.account))

@@ -20,6 +20,8 @@ impl Client {
             });
             *seen = remaining.collect();
         }
+
+        self.updates.forget_deletions();
         self.notify_of_restore();
     }
 

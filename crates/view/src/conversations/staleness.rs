@@ -22,6 +22,9 @@ pub(crate) struct Staleness {
     /// The messages that were loaded when the chat was restored from a backup, and have not been
     /// read since. The restore may have lost their edits, so a server's older text counts.
     pub(crate) from_before_restore: BTreeSet<MessageRef>,
+    /// The messages that were deleted when the chat was restored, and have not been read since. The
+    /// restore may have brought them back.
+    pub(crate) deleted_before_restore: BTreeSet<MessageRef>,
 }
 
 impl Staleness {
@@ -30,7 +33,7 @@ impl Staleness {
         self.messages.insert(message);
     }
 
-    /// Removes a message from both sets, because a server has answered for it.
+    /// Records that a server has answered for a message, so that it need not be read again.
     pub(crate) fn settle(&mut self, message: MessageRef) {
         self.messages.remove(&message);
         self.unanswered.remove(&message);

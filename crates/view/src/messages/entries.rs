@@ -48,6 +48,11 @@ impl Deleted {
         }
     }
 
+    /// Forgets all deletions, because a restore may have lost them. Returns the deleted messages.
+    pub(crate) fn forget(&mut self) -> BTreeSet<Identity> {
+        std::mem::take(self).messages
+    }
+
     /// Records that all messages of an account are deleted.
     pub(crate) fn insert_account(&mut self, account: AccountId) {
         if self.accounts.len() >= DELETED_MAX {

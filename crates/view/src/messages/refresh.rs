@@ -241,6 +241,7 @@ impl Messages {
                 && !self.deleted.contains(&session.identity(conv, *message))
         });
         to_read.extend(&conversation.staleness.messages);
+        to_read.extend(&conversation.staleness.deleted_before_restore);
 
         if conversation.thread.as_ref().is_some_and(|thread| thread.is_stale) {
             // `None` requests the newest page.
@@ -279,7 +280,7 @@ impl Messages {
         let Some(conversation) = conversations.get_mut(&conv) else { return };
 
         let mut missing: BTreeSet<_> = requested.iter().copied().collect();
-        for (_, entry) in entries {
+        for (key, entry) in entries {
             let Some(message) = entry.message() else { continue };
             let was_requested = missing.remove(&message);
             if !was_requested {
@@ -287,6 +288,9 @@ impl Messages {
             }
 
             conversation.staleness.settle(message);
+            if conversation.staleness.deleted_before_restore.remove(&message) {
+                conversation.timeline.insert_live(key, entry.clone());
+            }
             if conversation.message(message).is_none() {
                 conversation.referenced.insert(message, Some(entry));
             }
@@ -300,6 +304,7 @@ impl Messages {
         // The server lacks these messages. Don't ask it again, but leave them for the next server.
         for message in missing {
             conversation.staleness.settle(message);
+            conversation.staleness.deleted_before_restore.remove(&message);
             if self.deleted.contains(&session.identity(conv, message)) {
                 continue;
             }

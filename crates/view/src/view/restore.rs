@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 use chatty_protocol::features::restore::ChatRestored;
 use chatty_protocol::session::Line;
 use chatty_protocol::time::Key;
+use chatty_protocol::types::message::MessageRef;
 
 use super::View;
 use crate::conversations::state::Conversation;
@@ -33,12 +34,19 @@ impl View {
         }
 
         let all: Vec<ConversationId> = self.conversations.iter().map(|(conv, _)| *conv).collect();
+        let deleted = self.messages.deleted.forget();
         for conv in all {
             self.remove_lost(conv, |key| restore.has_lost(key), Vec::new());
 
-            // The remaining messages may have lost edits and reactions.
+            // The remaining messages may have lost edits and reactions, and deleted ones may be back.
+            let deleted_here = deleted
+                .iter()
+                .map(|identity| (*identity, MessageRef::from(*identity)))
+                .filter(|(identity, message)| self.session.identity(conv, *message) == *identity)
+                .map(|(_, message)| message);
             if let Some(conversation) = self.conversations.get_mut(&conv) {
                 conversation.staleness.from_before_restore = conversation.held();
+                conversation.staleness.deleted_before_restore.extend(deleted_here);
             }
             self.messages.mark_all_stale(conv, &mut self.conversations);
         }

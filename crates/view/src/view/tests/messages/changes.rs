@@ -145,6 +145,23 @@ fn edits_and_reactions_that_a_restore_has_lost_disappear() {
 }
 
 #[test]
+fn message_whose_deletion_a_restore_has_lost_is_shown_again() {
+    let entries = numbered(1..=4);
+    let mut front_end = in_deck(&entries);
+    front_end.updates(&entries[1], Annotations::deleted());
+    front_end.updates(&entries[2], Annotations::deleted());
+
+    // The backup has only the second of the two deletions.
+    front_end.item(ChatRestored::new(MS, vec![(Origin::new(8), 0)]).to_item());
+    front_end.updates(&entries[2], Annotations::deleted());
+    let restored = [entries[0].clone(), entries[1].clone(), entries[3].clone()];
+    let selection = front_end.reads_back(&restored, false);
+
+    assert!(matches!(selection, Selection::These(read) if read.contains(&id(&entries[1]).into())));
+    assert_eq!(front_end.texts()[..3], ["1", "2", "4"]);
+}
+
+#[test]
 fn reopened_room_reads_what_its_page_lacks() {
     let entries = numbered(1..=2);
     let mut front_end = in_deck(&entries);
