@@ -18,6 +18,7 @@ use chatty_protocol::session::Line;
 use chatty_protocol::types::message::{Annotations, MessageRef, MessageUpdate};
 
 use crate::conversations::composer_mode::Mode;
+use crate::conversations::state::join_drafts;
 use crate::conversations::timeline::NewerEntries;
 use crate::conversations::{Conversations, entry_text};
 use crate::file_tickets::Tickets;
@@ -99,6 +100,7 @@ fn remove_copies(
     let outgoing_ticket = if is_own { session.client().ticket_of(message.mid) } else { None };
 
     let Some(conversation) = conversations.get_mut(&conv) else { return };
+    let deleted_text = conversation.message(message).map(|entry| entry.text.clone());
     conversation.timelines_mut().for_each(|timeline| timeline.delete(message));
     conversation.referenced.remove(&message);
     conversation.staleness.settle(message);
@@ -116,7 +118,13 @@ fn remove_copies(
         _ => false,
     };
     if is_being_edited {
+        // What the user has written is kept, but not the deleted text by itself.
+        let written = std::mem::take(&mut conversation.draft);
         conversation.end_composer_mode();
+        if deleted_text.is_none_or(|text| !text.ends_with(written.trim())) {
+            conversation.draft = join_drafts(std::mem::take(&mut conversation.draft), written);
+        }
+
         let text =
             tr!("view-edited-message-deleted", "The message that you were editing was deleted.");
         conversations.show_note(conv, EntryKind::Info, text, session);

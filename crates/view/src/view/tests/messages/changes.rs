@@ -224,6 +224,19 @@ fn imported_message_can_be_changed_while_its_identity_is_the_users() {
 }
 
 #[test]
+fn edit_of_a_message_that_gets_deleted_stays_a_draft_if_it_has_changes() {
+    for (written, draft) in [("tea and cake", "tea and cake"), ("tea", "")] {
+        let own = message(1, ME, "tea", None);
+        let mut front_end = in_deck(std::slice::from_ref(&own));
+        front_end.act(Action::StartEditLast);
+        front_end.act(Action::SetDraft(written.into()));
+
+        front_end.updates(&own, Annotations::deleted());
+        assert_eq!((front_end.view.draft(), front_end.active().composer_mode), (draft, None));
+    }
+}
+
+#[test]
 fn editing_sets_the_draft_aside() {
     let list = message(1, ME, "tea", None);
     let mut front_end = in_deck(&[list.clone(), message(2, COOK, "soup", None)]);
