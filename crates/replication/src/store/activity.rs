@@ -11,10 +11,12 @@
 //! their order of arrival. Access, blocking and retention are checked when it is read.
 //!
 //! - `write.rs`: deriving the records from messages and flags, and erasing them
+//! - `blocks.rs`: leaving out the threads that only a blocked user's mention makes a user follow
 //! - `lists.rs`: ordering the records by time
 //! - `read.rs`: turning a user's records into the items of their Activity
 //! - `threads.rs`: a thread's unread replies and its summary
 
+mod blocks;
 mod lists;
 mod read;
 mod threads;
@@ -79,14 +81,22 @@ impl ActivityRecord {
     /// have chosen explicitly, they follow it if they take part in it or are mentioned in it by
     /// name.
     pub fn follows(&self) -> bool {
+        let is_mentioned = self.is_named_in_root() || !self.mentioned_in.is_empty();
+        self.follows_without_mentions().unwrap_or(is_mentioned)
+    }
+
+    /// Whether the user follows the thread, or `None` if that depends on who has mentioned them.
+    fn follows_without_mentions(&self) -> Option<bool> {
         let chosen = self.flags().find_map(|flag| match flag {
             Flag::Follows(_, follows) => Some(follows),
             _ => None,
         });
-        let is_named_in_root =
-            matches!(self.mention, Some((_, ActivityKind::Urgent | ActivityKind::Mention)));
-        let is_named_in_reply = !self.mentioned_in.is_empty();
-        chosen.unwrap_or(is_named_in_root || is_named_in_reply || self.is_party || self.has_replied)
+        chosen.or((self.is_party || self.has_replied).then_some(true))
+    }
+
+    /// Whether the message itself mentions the user by name.
+    const fn is_named_in_root(&self) -> bool {
+        matches!(self.mention, Some((_, ActivityKind::Urgent | ActivityKind::Mention)))
     }
 
     /// The key up to which the user has read the thread's replies from a log, or [`Key::MIN`] if

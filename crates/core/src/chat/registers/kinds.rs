@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 use chatty_protocol::features::account::api_tokens::ApiTokenId;
 use chatty_protocol::features::account::email::EmailPreferences;
 use chatty_protocol::features::account::notifications::NotificationPreferences;
-use chatty_protocol::features::account::settings::{Setting, Switch};
+use chatty_protocol::features::account::settings::{self, Setting, Switch};
 use chatty_protocol::features::admin::identities::{IdentityContact, IdentityProfile};
 use chatty_protocol::features::admin::suspend::Term;
 use chatty_protocol::features::apps::{AppSetup, AppSocket};
@@ -567,7 +567,7 @@ fn hash(text: &str) -> u128 {
 const _: () = {
     assert!(ANNOTATION == annotation::ANNOTATION && ERASED_ACCOUNT == annotation::ERASED_ACCOUNT);
     assert!(FLAG == flag::FLAG && ACTIVITY_USED == flag::ACTIVITY_USED);
-    assert!(AUDIT == audit::AUDIT);
+    assert!(AUDIT == audit::AUDIT && SETTINGS == settings::SETTINGS);
     assert!(READ == creations::READ && CREATION_MARK == creations::CREATION_MARK);
     assert!(PRIVATE_CREATION == creations::PRIVATE_CREATION && SHADOWS == creations::SHADOWS);
     assert!(CREATION_SETTLED == creations::CREATION_SETTLED);

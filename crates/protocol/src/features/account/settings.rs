@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::{first_sixteen, to_bytes};
 
+/// The number of the registers that hold settings, each as a [`Setting`] and its [`Switch`].
+#[doc(hidden)]
+pub const SETTINGS: u16 = 2;
 /// The maximum number of settings that an account can have turned on.
 pub const SETTINGS_MAX: usize = 1000;
 

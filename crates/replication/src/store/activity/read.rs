@@ -27,7 +27,7 @@ use chatty_protocol::wire::session::Line;
 
 use super::lists::{ActivityList, ListEntry, MergedLists};
 use super::threads::FoundThread;
-use super::{ActivityFilter, ActivityKind, ActivityRecord, EVERYONE};
+use super::{ActivityFilter, ActivityKind, ActivityRecord, EVERYONE, blocks};
 use crate::store::annotations::AnnotationReader;
 use crate::store::execute_query::{cutoff_ms, entry_at};
 use crate::store::timeline::{Timeline, just_before};
@@ -366,6 +366,10 @@ impl<S: StoreReader> ActivityReader<'_, S> {
 
         let record = self.record(&message)?;
         if is_thread {
+            if !blocks::follows(self.store, query.account, &message, &record)? {
+                return Ok(None);
+            }
+
             let newest_replies = self.unread_logs(message.room, &record);
             let is_unread = !newest_replies.is_empty() || self.thread_mark(&message).is_some();
             let thread = FoundItem::new(ActivityKind::Thread, message, key, is_unread);

@@ -17,7 +17,7 @@ use chatty_protocol::types::time::Key;
 use chatty_protocol::wire::session::Line;
 
 use super::read::{ActivityReader, COUNT_MAX, FoundItem};
-use super::{ActivityRecord, THREADS};
+use super::{ActivityRecord, THREADS, blocks};
 use crate::store::StoreReader;
 use crate::store::execute_query::entry_at;
 use crate::store::timeline::{Timeline, just_after, just_before};
@@ -192,7 +192,7 @@ impl<S: StoreReader> ActivityReader<'_, S> {
         record.newest_replies =
             self.store.activity(THREADS, &root)?.unwrap_or_default().newest_replies;
 
-        let is_following = record.follows();
+        let is_following = blocks::follows(self.store, self.query.account, &root, &record)?;
         let newest_replies = self.unread_logs(root.room, &record);
         let first_unread = if is_following {
             self.unread_replies(&root, &newest_replies)?.into_keys().next()

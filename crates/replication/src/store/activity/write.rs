@@ -26,7 +26,7 @@ use chatty_protocol::types::id::{AccountId, Log};
 use chatty_protocol::types::message::MessageDetails;
 use chatty_protocol::types::time::Key;
 
-use super::{ActivityKind, ActivityRecord, EVERYONE, SupersededFlag, THREADS};
+use super::{ActivityKind, ActivityRecord, EVERYONE, SupersededFlag, THREADS, blocks};
 use crate::store::timeline::{self, Timeline};
 use crate::store::write_batch::WriteBatch;
 use crate::store::{Committed, Entry, Row, StoreReader, SweepAfter, scheduled};
@@ -371,7 +371,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         for ((_, account), loaded) in records {
             let LoadedRecord { stored, current: mut record } = loaded;
             self.reconcile(account, &mut record, state)?;
-            if has_new_replies && record.follows() {
+            if has_new_replies && blocks::follows(self.store, account, &message, &record)? {
                 committed.thread_followers.entry(message).or_default().push(account);
             }
 

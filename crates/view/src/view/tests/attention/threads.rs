@@ -45,6 +45,24 @@ fn thread_reports_that_it_hides_the_reply_of_a_blocked_user() {
 }
 
 #[test]
+fn mention_by_a_blocked_user_makes_nobody_follow_its_thread() {
+    for (root, first_reply) in [("root for @bob", "one"), ("root", "one for @bob")] {
+        let mut team = Team::new();
+        let cid = team.add("cid", Vec::new(), true);
+        team.types(BOB, "/block ann");
+        team.types(ANN, root);
+        team.act(ANN, Action::Reply(team.entry(ANN, root).id, first_reply.into()));
+        team.act(cid, Action::Reply(team.entry(cid, root).id, "two".into()));
+        team.pass(2000);
+        assert_eq!((team.notified(BOB), team.unread_items(BOB)), (vec![], 0), "{root}");
+
+        // The mention and the thread.
+        team.types(BOB, "/unblock ann");
+        assert_eq!(team.unread_items(BOB), 2, "{root}");
+    }
+}
+
+#[test]
 fn count_of_new_replies_includes_those_that_mention_the_user() {
     let mut team = with_thread();
     for (text, count) in [("@bob one", 1), ("two", 2), ("@bob three", 3)] {
