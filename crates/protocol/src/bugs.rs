@@ -491,6 +491,8 @@ mod seeded {
         LossUnreported = "loss-unreported",
         /// A server that can't write doesn't tell its peers of the alerts that it has refused.
         RefusalNotShared = "refusal-not-shared",
+        /// A server whose disk hangs goes on paging, although it lacks the acknowledgements.
+        PagesWhileWithdrawn = "pages-while-withdrawn",
         /// A webhook gets its answer before the linked servers have its alerts.
         AlertConfirmedEarly = "alert-confirmed-early",
         /// Paging a user counts for all alerts that fired earlier, even those that the paging

@@ -38,6 +38,12 @@ impl DiskStall {
 }
 
 impl World {
+    /// Makes a server's disk finish no sync for this long.
+    pub(crate) fn hang_disk(&mut self, n: usize, duration: Duration) {
+        let until = self.time + duration;
+        self.servers[n].stall = Some(DiskStall { fault: Fault::HungDisk, sync: duration, until });
+    }
+
     /// Makes a disk hang or crawl. Returns `false` if it already does.
     pub(super) fn stall_disk(&mut self, injection: &Injection) -> bool {
         let server = &mut self.servers[injection.server];

@@ -63,6 +63,7 @@ pub const SCRIPTS: &[Script] = &[
     script("paging-storm", storms::a_storm_exceeds_every_limit).with_few_seeds(),
     script("paging-storm-lost-request", storms::a_lost_request_pages_once),
     script("paging-full-disk", storms::a_full_disk_refuses_an_alert),
+    script("paging-hung-disk", escalation::a_hung_disk_misses_the_acknowledgement),
     script("paging-phone-outage", phones::the_push_service_is_down),
     script("paging-phone-revoked", phones::a_token_is_revoked),
     script("paging-phone-no-route", phones::one_server_has_no_route),

@@ -570,8 +570,9 @@ impl Pushes {
                 return;
             }
 
-            // A server that is catching up may still lack deletions, removals and read markers.
-            if node.state() == ServerState::CatchingUp && !bug!(PushWhileBehind) {
+            // A server that is catching up, or has withdrawn, may still lack deletions, removals and
+            // read markers.
+            if node.reported_state() == ServerState::CatchingUp && !bug!(PushWhileBehind) {
                 self.held_until = now.time + RECHECK_DELAY;
                 return;
             }

@@ -119,3 +119,18 @@ pub(in crate::scenarios::push) fn the_network_is_partitioned(
     }
     Ok(())
 }
+
+/// The server whose turn comes first never stores that the alert is acknowledged.
+pub(in crate::scenarios::push) fn a_hung_disk_misses_the_acknowledgement(
+    world: &mut PushScenario<'_>,
+) -> ScenarioResult {
+    let [hung, other, _] = world.ranked;
+    let mut team = Team::new(world)?;
+    team.report(other, Timed(1), Firing)?;
+    team.expect(15, &[BOB], "at first")?;
+
+    team.world.stage.world.hang_disk(hung, Duration::from_secs(340));
+    team.acknowledge(other, Timed(1))?;
+    team.expect(330, &[], "while the disk hangs")?;
+    team.expect(40, &[], "after the disk has recovered")
+}

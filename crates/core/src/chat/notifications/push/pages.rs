@@ -502,7 +502,8 @@ impl Pushes {
         }
 
         // A server that is catching up may still lack acknowledgements, and changes of the groups.
-        if node.state() == ServerState::CatchingUp {
+        // So may one that has withdrawn, for example because its disk hangs.
+        if node.reported_state() == ServerState::CatchingUp && !bug!(PagesWhileWithdrawn) {
             return Vec::new();
         }
 
