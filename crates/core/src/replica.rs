@@ -351,6 +351,11 @@ impl Replica {
         self.node.membership.adopt(&mut self.node.broadcast, now.time, state);
     }
 
+    /// Whether this server is leaving the cluster, but its disk keeps it from finishing.
+    pub fn is_departure_stuck(&self) -> bool {
+        self.node.is_departure_stuck()
+    }
+
     /// Read access to the roster protocol.
     pub const fn membership(&self) -> &Membership {
         &self.node.membership

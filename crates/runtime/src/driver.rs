@@ -421,6 +421,7 @@ impl Driver {
 
         self.publish_cluster_state();
         self.publish_file_ledger_version();
+        self.stop_if_departure_is_stuck();
 
         // A stopping server has redirected its sessions. They stay open for the last write, so that
         // they learn the outcome of their messages, but only until `ACK_LIMIT`.
@@ -506,6 +507,17 @@ impl Driver {
         if matches!(status, MemberStatus::Removed | MemberStatus::Excluded)
             && let Stage::Running = self.stage
         {
+            self.stop();
+        }
+    }
+
+    /// Begins to stop if this server can't store its own removal. It would otherwise go on answering
+    /// under a name that its replacement may take.
+    fn stop_if_departure_is_stuck(&mut self) {
+        if self.replica.is_departure_stuck()
+            && let Stage::Running = self.stage
+        {
+            tracing::warn!("stopping: this server is being removed, and its disk doesn't work");
             self.stop();
         }
     }

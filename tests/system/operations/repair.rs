@@ -311,3 +311,35 @@ fn backup_does_not_replace_the_servers_files() {
         assert_eq!(fs::read(&file).unwrap(), before);
     }
 }
+
+mod long {
+    use chatty_tests::Faults;
+
+    use super::*;
+
+    /// A write counts as failed after 30 seconds.
+    #[test]
+    #[ignore = "long"]
+    fn removed_server_whose_disk_hangs_stops_answering() {
+        let cluster = TestCluster::up(3);
+        let faults = Faults::prepare(&cluster);
+        let ann = cluster.user("ann").on("s2");
+        faults.hang_disk("s1");
+        ann.ok(&["join", "deck"]);
+        eventually("the disk is reported as failing", 2 * LONG, || {
+            let report = format!("{:?}", ann.run(&["health"]).objects);
+            if report.contains("disk_failing") { Ok(()) } else { Err(report) }
+        });
+
+        run(&cluster.server("s2"), &["remove", "s1"]).unwrap();
+
+        eventually("the old s1 is silent", LONG, || {
+            let servers = ann.run(&["status"]).objects;
+            let answers = |server: &serde_json::Value| {
+                server["address"] == cluster.address("s1") && server["state"] != "down"
+            };
+            if servers.iter().any(answers) { Err(format!("{servers:?}")) } else { Ok(()) }
+        });
+        assert!(cluster.log_of("s1").contains("is being removed, and its disk doesn't work"));
+    }
+}

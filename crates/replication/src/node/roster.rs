@@ -37,6 +37,13 @@ impl Node {
         self.departure.is_some()
     }
 
+    /// Whether this server is leaving the cluster, but can never finish: its disk doesn't store its
+    /// removal, and no peer needs it any more.
+    #[doc(hidden)]
+    pub fn is_departure_stuck(&self) -> bool {
+        self.is_departing() && self.disk_failing && self.links.is_empty()
+    }
+
     /// Advances this server's departure, or cancels it with `None`.
     #[doc(hidden)]
     pub fn set_departure(&mut self, departure: Option<Departure>) {
