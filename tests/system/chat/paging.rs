@@ -98,6 +98,20 @@ fn payload(status: &str, started: &str, hosts: impl IntoIterator<Item = String>)
 }
 
 #[test]
+fn acknowledging_all_alerts_warns_while_only_one_server_has_that() {
+    let team = Team::new(3);
+    let firing = payload("firing", "2020-01-01T00:00:00Z", ["db1".to_owned()]);
+    assert_eq!(team.post(0, &firing).status, 200);
+    team.cluster.wait_converged();
+    for server in ["s2", "s3"] {
+        team.cluster.ok(&["kill", server]);
+    }
+
+    let ran = team.bob.run(&["paging", "acknowledge", "alerts"]);
+    assert!(ran.status.success() && ran.errors.contains("on one server only"), "{ran:?}");
+}
+
+#[test]
 fn alert_changes_in_place_and_health_says_when_nobody_can_be_paged() {
     let team = Team::new(1);
     let report = |status, started, host: &str| {

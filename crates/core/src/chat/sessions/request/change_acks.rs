@@ -15,6 +15,7 @@
 use chatty_protocol::features::account::positions::{ReadTime, SaveCursor};
 use chatty_protocol::features::account::push::SubscribePush;
 use chatty_protocol::features::durability::{ChangeLost, ChangeStatus};
+use chatty_protocol::features::room::paging::AcknowledgeAlerts;
 use chatty_protocol::features::{Feature as _, FeatureUpdate as _};
 
 use super::missing_changes::EndedWait;
@@ -45,6 +46,10 @@ impl RequestContext<'_> {
                 if !AUTOMATIC_CHANGES.contains(&request.number) =>
             {
                 mid
+            }
+            // This change needs no ID to be repeated safely, but its client waits for it all the same.
+            (None, Request::Feature(request)) if request.number == AcknowledgeAlerts::NUMBER => {
+                request.mid
             }
             // These older requests have no change ID. Only a gateway session is notified about
             // them. It never resends them, so a placeholder ID is enough.
