@@ -217,7 +217,8 @@ fn describe_cluster_restore(summary: &Summary, setup: &Setup) -> String {
     let taken = utc_minute(summary.taken_ms);
     let mut effect = format!(
         "This server becomes a cluster of one, as it was on {taken}. Logins, tokens and webhooks keep working.\n\
-        warning: bans, revocations, password changes and deletions made since then are gone. Repeat them."
+        warning: bans, revocations, password changes and deletions made since then are gone. Repeat them.\n\
+        warning: so are alerts. If the chat pages anyone, check which ones your monitoring system shows."
     );
     if let Some(site) = setup.site_of(summary.source.server) {
         effect += &format!(

@@ -61,10 +61,12 @@ impl ReportApplier<'_, '_> {
     fn fire_key(&mut self, report: &Report, messages: &[&StoredAlert]) -> Result<(), ReportError> {
         let now_ms = self.writer.now_ms();
         let resolved_ms = messages.iter().filter_map(|stored| stored.report()?.resolved_ms).max();
+        let restored_ms = self.writer.chat.state.restored_ms;
 
         // An older message with the same labels doesn't count: an alert has rejoined the group.
-        let ongoing =
-            messages.iter().copied().filter(|stored| is_ongoing(stored, resolved_ms, now_ms));
+        let ongoing = messages.iter().copied().filter(|stored| {
+            is_ongoing(stored, resolved_ms, now_ms) && !may_hide_outage(stored, restored_ms)
+        });
         let newest = ongoing.max_by_key(|stored| stored.started_ms());
         if let Some(stored) = newest.filter(|stored| stored.fires_with(&report.labels)) {
             return self.repeat(stored);
@@ -217,4 +219,12 @@ fn is_ongoing(stored: &StoredAlert, resolved_ms: Option<u64>, now_ms: u64) -> bo
     // Without an age limit, one lost resolution would hide every later outage.
     let is_recent = now_ms.saturating_sub(content.fired_ms) < PAGES_FOR_MS;
     is_recent && !is_over
+}
+
+/// Whether a message is acknowledged, and a restore at `restored_ms` may have lost its resolution.
+fn may_hide_outage(stored: &StoredAlert, restored_ms: Option<u64>) -> bool {
+    let Some((content, restored_ms)) = stored.content.as_ref().zip(restored_ms) else {
+        return false;
+    };
+    stored.is_acknowledged && content.fired_ms < restored_ms
 }

@@ -229,3 +229,20 @@ fn labels_of_an_older_acknowledged_message_page_again() {
         expected.fill((Acknowledged, 1));
     }
 }
+
+#[test]
+fn acknowledgement_from_a_backup_hides_no_outage_after_the_restore() {
+    let mut setup = Setup::new();
+    setup.fire_with_label(1);
+    setup.acknowledge();
+    setup.world.pass_ms(1000);
+    setup.world.replica.chat.state.restored_ms = Some(setup.world.now.wall_ms);
+
+    setup.fire_with_label(1);
+    assert_eq!(setup.alerts(), [(Acknowledged, 1), (Firing, 0)]);
+
+    // The new message covers the repeats of this outage.
+    setup.acknowledge();
+    setup.fire_with_label(1);
+    assert_eq!(setup.alerts(), [(Acknowledged, 1); 2]);
+}
