@@ -77,7 +77,7 @@ impl Replica {
         })
     }
 
-    /// Takes note that a firing alert was refused with this `reason`, and may never be sent again.
+    /// Takes note that an alert was refused with this `reason`, and may never be sent again.
     /// An alert says so as soon as this server or a peer can write. Returns the webhook's name if
     /// this is a new loss, for the log.
     ///

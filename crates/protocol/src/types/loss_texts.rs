@@ -79,8 +79,8 @@ pub(crate) fn unwritable() -> LossTexts {
     let title = text!("push-loss-unwritable", "Alerts may be lost: a server could not store them");
     let advice = text!(
         "loss-advice-unwritable",
-        "A server refused a firing alert, for example because its disk was full or slow, or its \
-         clock was off. Check your monitoring system for firing alerts."
+        "A server refused an alert or its resolution, for example because its disk was full or \
+         slow, or its clock was off. Compare this room's alerts with your monitoring system."
     );
     LossTexts { title, advice }
 }

@@ -121,7 +121,7 @@ pub enum LossCause {
     TooManyOpen,
     /// A firing alert was refused, because it had waited while the server was not running.
     Stalled,
-    /// A firing alert was refused, because the server could not write, or was too slow.
+    /// An alert or its resolution was refused, because the server could not write, or was too slow.
     Unwritable,
 }
 

@@ -24,7 +24,7 @@ mod payload;
 use std::time::Duration;
 
 use chatty_core::chat::features::FeatureUpdate as _;
-use chatty_core::chat::features::room::paging::WebhookPages;
+use chatty_core::chat::features::room::paging::{LossCause, WebhookPages};
 use chatty_core::chat::features::room::webhooks::{
     PATH_PREFIX, PostUrgentWebhook, PostWebhook, RetryIds,
 };
@@ -92,9 +92,9 @@ struct HookError {
     /// How long the sender should wait before it retries. It only matters with the statuses 429 and
     /// 503, where it is rounded up to at least a second.
     retry_ms: u32,
-    /// Whether the body exceeds a [`Budget`]. The status is then that of any invalid body.
-    is_over_budget: bool,
-    /// Whether the request has a firing alert that its sender may not repeat after a 503. `None` if
+    /// Why a paging webhook loses the request's alerts, if the status alone would be misleading.
+    loss_cause: Option<LossCause>,
+    /// Whether the request has a report that its sender may not repeat after a 503. `None` if
     /// the body has not been parsed.
     loses_alert: Option<bool>,
 }
@@ -106,7 +106,7 @@ impl HookError {
             code,
             reason: reason.into(),
             retry_ms: 0,
-            is_over_budget: false,
+            loss_cause: None,
             loses_alert: None,
         }
     }
@@ -149,7 +149,7 @@ impl From<Rejection> for HookError {
 
 impl From<Excess> for HookError {
     fn from(excess: Excess) -> Self {
-        Self { is_over_budget: true, ..payload::invalid(excess.to_string()) }
+        Self { loss_cause: Some(LossCause::TooLarge), ..payload::invalid(excess.to_string()) }
     }
 }
 
@@ -429,6 +429,12 @@ fn secret_in(path: &str) -> Secret {
     Secret::new(if secret.len() <= SECRET_BYTES_MAX { secret } else { "" })
 }
 
+/// The error for a request whose sender has disconnected halfway, or has given up.
+fn incomplete_body() -> HookError {
+    let loss_cause = Some(LossCause::TimedOut);
+    HookError { loss_cause, ..payload::invalid("the body is incomplete") }
+}
+
 /// Reads a whole body. `advice` tells the sender what to do if the body is too large.
 async fn read_body(
     body: &mut Incoming,
@@ -446,7 +452,7 @@ async fn read_body(
     match timeout(BODY_LIMIT, Limited::new(body, bytes_max).collect()).await {
         Ok(Ok(body)) => Ok(body.to_bytes()),
         Ok(Err(error)) if error.is::<LengthLimitError>() => Err(too_large()),
-        Ok(Err(_)) => Err(payload::invalid("the body is incomplete")),
+        Ok(Err(_)) => Err(incomplete_body()),
         Err(_) => {
             let reason = format!("the body did not arrive within {} seconds", BODY_LIMIT.as_secs());
             Err(HookError::new(StatusCode::REQUEST_TIMEOUT, "request_timeout", reason))

@@ -52,7 +52,7 @@ impl Search<'_> {
         let me = self.me;
         let summary =
             format!("{me} knows that an alert may be lost, and has paged nobody about that.");
-        let action = "Check which alerts your monitoring system shows. If a server can't write, repair it. Otherwise follow the advice in the paging webhook's last alert about lost alerts.";
+        let action = "Check which alerts your monitoring system shows. If a server can't write, repair it; its log names the webhook. Otherwise follow the advice in the paging webhook's last alert about lost alerts.";
 
         // Of two conditions with the same code and server, only the first would be shown.
         let broken_webhook = self

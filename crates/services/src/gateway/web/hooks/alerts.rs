@@ -46,13 +46,12 @@ pub(super) enum Alerts {
 }
 
 impl Alerts {
-    /// Whether the request has a firing alert that its sender may not repeat after a 503.
+    /// Whether the request has a report that its sender may not repeat after a 503. A key's
+    /// resolution counts, because without it an acknowledgement would hide the key's next outage.
     pub(super) fn is_lost_if_refused(&self) -> bool {
         match self {
             Self::Group(group) => group.is_sent_once,
-            Self::Keyed(report) | Self::Event { report, .. } => {
-                report.as_ref().is_some_and(|report| !report.is_resolved())
-            }
+            Self::Keyed(report) | Self::Event { report, .. } => report.is_some(),
         }
     }
 }
@@ -150,12 +149,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_firing_alert_that_may_not_be_repeated_is_lost_if_refused() {
+    fn only_a_report_that_may_not_be_repeated_is_lost_if_refused() {
         for (body, is_lost) in [
             (r#"{"key":"db1","status":"firing","text":"Full"}"#, true),
             (r#"{"text":"The site is down"}"#, true),
             ("The site is down", true),
-            (r#"{"key":"db1","status":"resolved"}"#, false),
+            (r#"{"key":"db1","status":"resolved"}"#, true),
             (r#"{"alerts":[{"status":"firing","labels":{"alertname":"Full"}}]}"#, false),
         ] {
             let alerts = read(body.as_bytes(), b"request").unwrap();

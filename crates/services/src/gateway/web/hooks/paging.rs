@@ -2,7 +2,7 @@
 //!
 //! No alert may be lost silently. Senders give up after a 4xx status, so before such a response the
 //! core is told with [`ReportLostAlerts`], and pages about it. If that fails, the status is 503.
-//! Some senders don't retry even then, so the core is also told if their firing alert gets a 503.
+//! Some senders don't retry even then, so the core is also told if their report gets a 503.
 
 use chatty_core::chat::features::room::paging::{
     LossCause, PostAlerts, PostKeyedAlert, ReportLostAlerts,
@@ -181,8 +181,8 @@ pub(super) fn may_lose_alert(error: &HookError, headers: &HeaderMap) -> bool {
 /// unavailable or the webhook can't post, because then [`ReportLostAlerts`] would fail too.
 fn loss_cause(error: &HookError) -> Option<LossCause> {
     match error.status {
-        StatusCode::BAD_REQUEST if error.is_over_budget => Some(LossCause::TooLarge),
-        StatusCode::BAD_REQUEST | StatusCode::METHOD_NOT_ALLOWED => Some(LossCause::Invalid),
+        StatusCode::BAD_REQUEST => error.loss_cause.or(Some(LossCause::Invalid)),
+        StatusCode::METHOD_NOT_ALLOWED => Some(LossCause::Invalid),
         StatusCode::PAYLOAD_TOO_LARGE => Some(LossCause::TooLarge),
         StatusCode::REQUEST_TIMEOUT => Some(LossCause::TimedOut),
         StatusCode::TOO_MANY_REQUESTS => Some(LossCause::TooFast),
@@ -216,6 +216,7 @@ mod tests {
         assert_eq!(cause_of(ErrorReason::Busy), Some(LossCause::TooFast));
         assert_eq!(cause_of(ErrorReason::NotReady), None);
         assert_eq!(loss_cause(&Excess::Depth.into()), Some(LossCause::TooLarge));
+        assert_eq!(loss_cause(&super::super::incomplete_body()), Some(LossCause::TimedOut));
     }
 
     #[test]
@@ -228,8 +229,8 @@ mod tests {
         assert!(!may_lose_alert(&unread, &from("Alertmanager/0.28.1")));
         assert!(!may_lose_alert(&unread, &from("Grafana")));
 
-        let resolution = HookError { loses_alert: Some(false), ..unread };
-        assert!(!may_lose_alert(&resolution, &from("Uptime-Kuma/2.0.0")));
+        let repeated = HookError { loses_alert: Some(false), ..unread };
+        assert!(!may_lose_alert(&repeated, &from("Uptime-Kuma/2.0.0")));
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]

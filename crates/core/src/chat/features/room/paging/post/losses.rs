@@ -118,7 +118,7 @@ impl Losses {
 }
 
 impl Loss {
-    /// The loss of a firing alert that a server could not store.
+    /// The loss of a report that a server could not store.
     pub(super) const fn refusal(webhook: AccountId) -> Self {
         Self { webhook, cause: LossCause::Unwritable }
     }

@@ -36,7 +36,7 @@ const WEBHOOK_WAIT: Duration = Duration::from_hours(24);
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
 enum Step {
-    /// A firing alert of the webhook was refused, and the sender has told nobody about that.
+    /// A report of the webhook was refused, and the sender has told nobody about that.
     Offer,
     /// The webhook has an open alert about that or can't page, or the sender's health check fails.
     Confirm,
@@ -95,8 +95,8 @@ impl AlertPosts {
     }
 }
 
-/// Records that this server has refused what may be a firing alert. Returns the webhook's name if
-/// this is a new loss of a paging webhook.
+/// Records that this server has refused what may be an alert. If this is a new loss of a
+/// webhook that may page, returns what the log should call that webhook.
 pub(crate) fn on_refused(
     chat: &mut Chat,
     node: &mut Node,
@@ -111,11 +111,11 @@ pub(crate) fn on_refused(
             // An earlier loss alert may only seem to be open, because this disk lacks its
             // acknowledgement.
             posts.losses.add_pending(Loss::refusal(webhook));
-            Some(name)
+            name
         }
         WebhookRole::NotReceived if posts.refusals.not_received.len() < LOSSES_MAX => {
             posts.refusals.not_received.insert(webhook, now.time + WEBHOOK_WAIT);
-            None
+            "(too new for this server to know its name)".to_owned()
         }
         WebhookRole::NotReceived | WebhookRole::PagesNobody => return None,
     };
@@ -126,7 +126,7 @@ pub(crate) fn on_refused(
     }
     offer_due(chat, node, now);
     chat.start_alert_batch(node, now);
-    name.filter(|_| is_new)
+    is_new.then_some(name)
 }
 
 /// Offers the refusals to the peers, if it is time to.

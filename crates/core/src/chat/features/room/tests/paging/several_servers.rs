@@ -551,7 +551,7 @@ fn a_refusal_for_a_webhook_that_has_not_arrived_is_a_loss_if_that_pages() {
         let mut setup = Setup::new();
         setup.cluster.isolate_third();
         let secret = setup.add_webhook(pages);
-        setup.refuse_briefly(&secret);
+        assert!(setup.refuse_briefly(&secret).is_some_and(|logged| logged.contains("too new")));
         setup.cluster.pass(60_000);
 
         setup.cluster.heal();
