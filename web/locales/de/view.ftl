@@ -397,6 +397,7 @@ view-rooms =
     { $list }
 view-no-topic = { $name } hat kein Thema
 view-no-such-room-spaces = Es gibt keinen Raum { $name }. Namen dürfen keine Leerzeichen enthalten. Erstellen kannst du ihn mit /join { $name }-{ $key }
+view-send-disconnected = Nicht gesendet, weil die Verbindung getrennt ist. Der Text ist als Entwurf gespeichert.
 view-still-logging-in = Nicht gesendet, weil deine Anmeldung noch läuft. Versuche es gleich noch einmal.
 view-message-too-long = Diese Nachricht ist zu lang (höchstens 1 MB). Sie ist als Entwurf gespeichert.
 view-no-conversation = Noch keine Unterhaltung geöffnet

@@ -412,6 +412,7 @@ view-rooms =
     { $list }
 view-no-topic = { $name } has no topic
 view-no-such-room-spaces = There is no room { $name }. Names can't contain spaces: to create one, try /join { $name }-{ $key }
+view-send-disconnected = Not sent, because you are disconnected. It is saved as a draft.
 view-still-logging-in = Not sent, because you are still logging in. Try again in a moment.
 view-message-too-long = That message is too long (the limit is 1 MB). It is saved as a draft.
 view-no-conversation = No conversation is open yet

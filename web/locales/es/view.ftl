@@ -405,6 +405,7 @@ view-rooms =
     { $list }
 view-no-topic = { $name } no tiene tema
 view-no-such-room-spaces = No existe la sala { $name }. Los nombres no pueden llevar espacios: para crearla, prueba con /join { $name }-{ $key }
+view-send-disconnected = No se envió porque estás sin conexión. Se ha guardado como borrador.
 view-still-logging-in = No se envió porque aún estás iniciando sesión. Inténtalo de nuevo en un momento.
 view-message-too-long = Ese mensaje es demasiado largo (el límite es 1 MB). Se guardó como borrador.
 view-no-conversation = Aún no hay ninguna conversación abierta

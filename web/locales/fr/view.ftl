@@ -413,6 +413,7 @@ view-rooms =
     { $list }
 view-no-topic = { $name } n’a pas de sujet
 view-no-such-room-spaces = Le salon { $name } n’existe pas. Un nom ne peut pas contenir d’espaces : pour créer le salon, essayez /join { $name }-{ $key }
+view-send-disconnected = Non envoyé, car la connexion est coupée. Le texte est enregistré comme brouillon.
 view-still-logging-in = Non envoyé, car la connexion est en cours. Réessayez dans un instant.
 view-message-too-long = Ce message est trop long (1 Mo au maximum). Il est conservé comme brouillon.
 view-no-conversation = Aucune conversation n’est encore ouverte

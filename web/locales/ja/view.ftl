@@ -381,6 +381,7 @@ view-rooms =
     { $list }
 view-no-topic = { $name } にトピックはありません
 view-no-such-room-spaces = { $name } というルームはありません。名前にスペースは使えません。作成するには /join { $name }-{ $key } をお試しください
+view-send-disconnected = 接続が切断されているため、送信されませんでした。下書きとして保存されています。
 view-still-logging-in = ログイン処理中のため、送信されませんでした。少し待ってからお試しください。
 view-message-too-long = メッセージが長すぎます（上限は1 MB）。下書きとして保存しました。
 view-no-conversation = まだ会話を開いていません

@@ -65,6 +65,16 @@ impl View {
             return false;
         }
 
+        // A client that has ended, for example with a suspension, has no outbox any more.
+        if self.session.client().is_ended() {
+            let reason = tr!(
+                "view-send-disconnected",
+                "Not sent, because you are disconnected. It is saved as a draft."
+            );
+            self.show_note(conv, EntryKind::Error, reason);
+            return false;
+        }
+
         if self.composer.is_logging_in() {
             let reason = tr!(
                 "view-still-logging-in",

@@ -240,6 +240,16 @@ fn cache_is_cleared_by_the_setting_an_older_server_revocation_and_suspension() {
 }
 
 #[test]
+fn message_that_is_written_during_a_suspension_stays_a_draft() {
+    let mut app = in_deck(&[]);
+    app.item(refused(RequestId(0), Code::Forbidden));
+    app.types("see you at three");
+
+    assert_eq!(app.active().draft, "see you at three");
+    assert!(app.texts().last().unwrap().starts_with("Not sent"), "{:?}", app.texts());
+}
+
+#[test]
 fn blocked_users_stay_hidden_offline() {
     let mut device = Device::filled(&[message(1, COOK, "spam", None), message(2, ME, "tea", None)]);
     device.app.item(Settings { settings: vec![Setting::Ignored(COOK)] }.to_item());
