@@ -18,6 +18,7 @@ use chatty_protocol::client::{Answer, ClientRequest, Failure, Ticket};
 use chatty_protocol::features::TopicLine;
 use chatty_protocol::features::room::entry::JoinRoom;
 use chatty_protocol::session::{Code, ErrorReason, Page, Participant, RoomOpened, TopicIs};
+use chatty_protocol::types::attention::ACKNOWLEDGEMENT;
 use chatty_protocol::types::message::MessageRef;
 
 use crate::account::LoadResult;
@@ -487,7 +488,22 @@ impl View {
         let returns_text = queues_changes || !self.messages.deleted().contains(&identity);
         match change {
             Change::Edit(text) if returns_text => self.return_failed_edit(conv, text, failure),
+            Change::React { emoji, add: true }
+                if self.is_acknowledgement(conv, message, &emoji) =>
+            {
+                self.report_failure(acknowledgement_failure_text(failure));
+            }
             change => self.report_failure(change_failure_text(&change, failure)),
+        }
+    }
+
+    /// Whether the user's reaction with this emoji acknowledges a message. Only `/ack` can react to
+    /// a message that is not loaded.
+    fn is_acknowledgement(&self, conv: ConversationId, message: MessageRef, emoji: &str) -> bool {
+        let conversation = self.conversations.get(&conv);
+        match conversation.and_then(|conversation| conversation.message(message)) {
+            Some(entry) => entry.is_acknowledgement(emoji, self.session.me()),
+            None => emoji == ACKNOWLEDGEMENT,
         }
     }
 
@@ -784,6 +800,19 @@ impl View {
         if let Some(typed_ahead) = typed_ahead {
             self.complete_lookup(conv, typed_ahead);
         }
+    }
+}
+
+/// The error for a failed acknowledgement of an alert or an urgent message.
+fn acknowledgement_failure_text(failure: &Failure) -> String {
+    if failure.is_certain() {
+        tr!("view-acknowledgement-failed", "Your acknowledgement was not saved: {failure}", failure)
+    } else {
+        tr!(
+            "view-acknowledgement-unsure",
+            "Your acknowledgement may not have been saved: {failure}",
+            failure
+        )
     }
 }
 

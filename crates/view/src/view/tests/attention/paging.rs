@@ -5,6 +5,7 @@ use chatty_protocol::features::Feature;
 use chatty_protocol::features::admin::owner::ClaimOwnership;
 use chatty_protocol::features::room::paging::PostAlerts;
 use chatty_protocol::id::{ClusterId, Mid, RequestId, RoomId};
+use chatty_protocol::session::Code;
 use chatty_protocol::token::TokenKey;
 use chatty_protocol::types::alert::Report;
 use chatty_protocol::types::secret::Secret;
@@ -326,6 +327,23 @@ fn acknowledgement_is_unsent_until_a_server_has_it() {
         let (_, sent) = urgent(team);
         assert!(!sent.is_acknowledgement_unsent && sent.acknowledged[0].is_me, "{sent:?}");
     }
+}
+
+#[test]
+fn failed_acknowledgement_is_not_called_a_reaction() {
+    let mut on_call = OnCall::new();
+    on_call.fire(&[1]);
+    let alert = on_call.alerts()[0].id;
+
+    let view = &mut on_call.team.users[ANN].view;
+    let ticket = view.session.next_ticket();
+    let acknowledge = Action::ToggleReaction(alert, "✅".into());
+    view.handle(on_call.team.servers.now.time, Input::Action(acknowledge));
+    view.outputs.clear();
+    let failure = Failure::Refused(Code::Forbidden, "the disk is full".into());
+    view.on_event(ClientEvent::Failed { ticket, failure });
+
+    assert_eq!(count_in_timeline(&on_call.team, ANN, "Your acknowledgement was not saved"), 1);
 }
 
 #[test]
