@@ -1187,6 +1187,8 @@ conversation: ConversationId,
 is_waiting: boolean,
 /** How many other open alerts its page stands for. If there are none and it no longer waits, remove the notification. */
 other_alerts: number,
+/** The text to show instead of the notification's, if the message was edited. */
+edited_text: string | null,
 };
 
 export type NtfyFailure = "refused" | "unreachable" | "turned_off";

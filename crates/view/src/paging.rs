@@ -42,6 +42,7 @@ use crate::model::{EntryKind, PagingAction, PagingState, RequestStatus};
 use crate::paging::acknowledge_all::AcknowledgeAll;
 use crate::paging::notified::NotifiedMessages;
 use crate::paging::unconfirmed::Unconfirmed;
+use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
 use crate::session::{NO_CONVERSATION, Session};
 use crate::tr;
@@ -78,8 +79,8 @@ pub(crate) struct Paging {
 }
 
 impl Paging {
-    pub(crate) fn render(&self) -> PagingState {
-        PagingState { notified: self.notified.render(), ..self.state.clone() }
+    pub(crate) fn render(&self, preferences: &Preferences) -> PagingState {
+        PagingState { notified: self.notified.render(preferences), ..self.state.clone() }
     }
 
     /// The paging webhooks that concern the user, as a server last sent them.

@@ -103,6 +103,8 @@ pub struct NotifiedMessage {
     pub is_waiting: bool,
     /// How many other open alerts its page stands for. If there are none and it no longer waits, remove the notification.
     pub other_alerts: u32,
+    /// The text to show instead of the notification's, if the message was edited.
+    pub edited_text: Option<String>,
 }
 
 /// Something to do with paging.

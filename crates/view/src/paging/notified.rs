@@ -23,6 +23,7 @@ use crate::conversations::entry_text;
 use crate::conversations::timeline::RawEntry;
 use crate::messages::link;
 use crate::model::{ConversationId, EntryId, NotifiedMessage};
+use crate::preferences::Preferences;
 use crate::requests::paging::PagingCheck;
 use crate::requests::{RequestPurpose, is_temporary};
 use crate::session::{NO_CONVERSATION, Session};
@@ -102,6 +103,26 @@ impl Followed {
             self.count_open_alerts(session);
         } else {
             request_once(PagingCheck::OtherAlerts(message), &GetPaging::default(), session);
+        }
+    }
+
+    fn render(&self, preferences: &Preferences) -> NotifiedMessage {
+        let is_blocked = preferences.is_ignored(self.message.account);
+        let stage = if is_blocked { Stage::Over } else { self.stage };
+        // An alert's edits only record its state.
+        let is_reworded = self.entry.is_edited && !self.is_page();
+
+        NotifiedMessage {
+            link: link::format(self.message),
+            conversation: self.conv,
+            // Until the other alerts are counted, the notification must stay.
+            is_waiting: matches!(stage, Stage::Waiting | Stage::Counting),
+            other_alerts: match stage {
+                Stage::Waiting | Stage::Counting => self.open_alerts.saturating_sub(1),
+                Stage::OthersOpen(count) => count,
+                Stage::Over => 0,
+            },
+            edited_text: is_reworded.then(|| self.entry.summary()),
         }
     }
 
@@ -268,18 +289,7 @@ impl NotifiedMessages {
         }
     }
 
-    pub(super) fn render(&self) -> Vec<NotifiedMessage> {
-        let render = |followed: &Followed| NotifiedMessage {
-            link: link::format(followed.message),
-            conversation: followed.conv,
-            // Until the other alerts are counted, the notification must stay.
-            is_waiting: matches!(followed.stage, Stage::Waiting | Stage::Counting),
-            other_alerts: match followed.stage {
-                Stage::Waiting | Stage::Counting => followed.open_alerts.saturating_sub(1),
-                Stage::OthersOpen(count) => count,
-                Stage::Over => 0,
-            },
-        };
-        self.followed.iter().map(render).collect()
+    pub(super) fn render(&self, preferences: &Preferences) -> Vec<NotifiedMessage> {
+        self.followed.iter().map(|followed| followed.render(preferences)).collect()
     }
 }

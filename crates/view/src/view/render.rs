@@ -96,7 +96,7 @@ impl View {
             reports: self.reports.render(&self.messages, &self.session),
             email: self.account.state().email.clone(),
             user_groups: self.user_groups.clone(),
-            paging: self.paging.render(),
+            paging: self.paging.render(&self.preferences),
             uploads: self.files.render_uploads(),
             upload_checks: self.files.uploads.checks().to_vec(),
             activity: self.render_activity(),

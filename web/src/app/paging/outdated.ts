@@ -24,7 +24,7 @@ function bannerOf(urgent: ChatNotification | null, notified: NotifiedMessage[]):
   const message = notified.find(({ link }) => link === urgent?.link);
   if (!urgent || !message) return urgent;
   if (isOver(message)) return null;
-  if (message.other_alerts === 0) return urgent;
+  if (message.other_alerts === 0) return { ...urgent, text: message.edited_text ?? urgent.text };
 
   if (message.is_waiting) {
     const total = t("paging-open-alerts", { count: message.other_alerts + 1 });

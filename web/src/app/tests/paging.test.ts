@@ -21,7 +21,7 @@ const WEBHOOK: PagingWebhook = {
 
 test("the banner of a page from another room ends with the last of its alerts", async () => {
   const page = await chatty.open();
-  const message = { link: "message/alert", conversation: { room: "room-watch-plan" } };
+  const message = { link: "message/alert", conversation: { room: "room-watch-plan" }, edited_text: null };
   await page.evaluate(({ link, conversation }) => {
     window.stub.notify(conversation, { link, text: "Firing: disk", is_urgent: true });
   }, message);
@@ -39,6 +39,21 @@ test("the banner of a page from another room ends with the last of its alerts", 
   expect(await page.getByText("Firing: disk").count()).toBe(0);
 });
 
+test("the banner of an urgent message follows its edit", async () => {
+  const page = await chatty.open();
+  const message = { link: "message/pickup", conversation: { room: "room-watch-plan" } };
+  await page.evaluate(({ link, conversation }) => {
+    window.stub.notify(conversation, { link, text: "pickup at 3", is_urgent: true });
+  }, message);
+  const banner = page.locator(".urgent-banner");
+  await banner.getByText("pickup at 3").waitFor();
+
+  const edited = { ...message, is_waiting: true, other_alerts: 0, edited_text: "pickup at 1" };
+  await update(page, { paging: { notified: [edited] } });
+  await banner.getByText("pickup at 1").waitFor();
+  expect(await page.getByText("pickup at 3").count()).toBe(0);
+});
+
 test("the banner says that push is turned off, and does not offer to set up ntfy", async () => {
   const page = await chatty.open("/?scene=owner");
   const ntfy = { host: "ntfy.example", shows_text: false, has_ended: true };
@@ -50,7 +65,7 @@ test("the banner says that push is turned off, and does not offer to set up ntfy
 
 test("an older page is counted in the banner, and returns when the newer one is over", async () => {
   const page = await chatty.open();
-  const waiting = { is_waiting: true, other_alerts: 0 };
+  const waiting = { is_waiting: true, other_alerts: 0, edited_text: null };
   const older = { link: "message/disk", conversation: { room: "room-watch-plan" }, ...waiting };
   const newer = { link: "message/load", conversation: { room: "room-engine-room" }, ...waiting };
   const banner = page.locator(".urgent-banner");

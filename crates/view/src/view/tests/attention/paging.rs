@@ -204,6 +204,21 @@ fn urgent_notification_ends_when_another_device_acknowledges() {
 }
 
 #[test]
+fn urgent_notification_follows_an_edit_and_ends_with_a_block() {
+    let mut team = Team::new();
+    team.types(ANN, "/urgent @bob fire");
+    assert_eq!(team.snapshot(BOB).paging.notified[0].edited_text, None);
+
+    team.act(ANN, Action::Edit(team.entry(ANN, "@bob fire").id, "@bob smoke".into()));
+    team.pass(6000);
+    let notified = team.snapshot(BOB).paging.notified.remove(0);
+    assert_eq!((notified.is_waiting, notified.edited_text), (true, Some("@bob smoke".into())));
+
+    team.types(BOB, "/block ann");
+    assert!(!team.snapshot(BOB).paging.notified[0].is_waiting);
+}
+
+#[test]
 fn user_on_call_is_warned_when_they_leave() {
     let mut team = OnCall::new().team;
     team.types(BOB, "/join hold");
