@@ -131,7 +131,7 @@ function CreateRoom({
         {toRoomName(name) !== name.trim() &&
           tx("shell-room-name-corrected", { name: <bdi>{toRoomName(name)}</bdi> })}
       </small>
-      <fieldset aria-label={t("shell-visibility")}>
+      <fieldset class="segmented" aria-label={t("shell-visibility")}>
         {[false, true].map((option) => (
           <label key={String(option)}>
             <input

@@ -169,7 +169,9 @@ test("a photo is sent upright and without its location, unless the user chooses 
   const photo = await jpeg(page);
   await send(page, file("deck.jpg", photo));
   await picker(page).setInputFiles(file("original.jpg", photo));
-  await dialog(page).getByLabel("Send the original").check();
+  const choice = dialog(page).getByLabel("Send the original");
+  await choice.check();
+  expect(await choice.evaluate((box) => box.checkVisibility({ opacityProperty: true }))).toBe(true);
   await button(dialog(page), "Send").click();
   await button(page, "View original.jpg").and(page.locator(":enabled")).waitFor();
   await button(page, "View deck.jpg").click();
