@@ -49,6 +49,7 @@ shell-reload-offer = chatty wurde aktualisiert. Lade die Seite neu, um die neue 
 shell-reload-unsaved = Dieser Browser kann deine Entwürfe nicht speichern. Beim Neuladen gehen sie verloren, und du wirst möglicherweise abgemeldet.
 shell-reload = Neu laden
 shell-offline = Du bist offline. Nachrichten, Reaktionen, Stimmen und Erinnerungen werden später gesendet.
+shell-no-server = Kein Server ist verfügbar. Nachrichten, Reaktionen, Stimmen und Erinnerungen werden später gesendet.
 shell-reconnecting = Wird neu verbunden… Seit { $duration } antwortet kein Server.
 shell-cut-off-problem = Dein Server hat den Kontakt zu den anderen verloren oder kann keine Nachrichten speichern.
 shell-cut-off = { $problem } Du kannst weiterschreiben. Die Zustellung kann sich verzögern, bis das behoben ist.
@@ -190,7 +191,7 @@ section-rooms =
         [one] { $count } Raum
        *[other] { $count } Räume
     }
-offline-page = Du bist offline. Hier fehlt vielleicht etwas, und manche Schaltflächen brauchen eine Verbindung.
+offline-page = Du bist nicht verbunden. Hier fehlt vielleicht etwas, und manche Schaltflächen brauchen eine Verbindung.
 welcome-title = Willkommen bei { $chat }, { $name }
 welcome-trial = Dieser Test-Chat gehört dir. Fang mit diesen drei Dingen an.
 welcome-owner = Dieser Chat gehört dir. Fang mit diesen zwei Dingen an.

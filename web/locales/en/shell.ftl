@@ -60,6 +60,7 @@ shell-reload-offer = chatty was updated. Reload to use the new version. Your dra
 shell-reload-unsaved = This browser can't store your drafts. A reload would lose them, and might log you out.
 shell-reload = Reload
 shell-offline = You're offline. Messages, reactions, votes and reminders will be sent later.
+shell-no-server = No server is available. Messages, reactions, votes and reminders will be sent later.
 shell-reconnecting = Reconnecting… No server has responded for { $duration }.
 shell-cut-off-problem = Your server has lost contact with the others, or can't store messages.
 # $problem is shell-cut-off-problem, in bold.
@@ -216,7 +217,7 @@ section-rooms =
         [one] { $count } room
        *[other] { $count } rooms
     }
-offline-page = You're offline. This may be incomplete, and some buttons need a connection.
+offline-page = You're not connected. This may be incomplete, and some buttons need a connection.
 welcome-title = Welcome to { $chat }, { $name }
 welcome-trial = You own this trial chat. Here are three things to do first.
 welcome-owner = You own this chat. Here are two things to do first.

@@ -51,6 +51,7 @@ shell-reload-offer = chatty se ha actualizado. Recarga para usar la nueva versi�
 shell-reload-unsaved = Este navegador no puede guardar tus borradores. Si recargas, se perderán y puede que se cierre tu sesión.
 shell-reload = Recargar
 shell-offline = No tienes conexión. Los mensajes, reacciones, votos y recordatorios se enviarán más tarde.
+shell-no-server = No hay ningún servidor disponible. Los mensajes, reacciones, votos y recordatorios se enviarán más tarde.
 shell-reconnecting = Reconectando… Ningún servidor responde desde hace { $duration }.
 shell-cut-off-problem = Tu servidor ha perdido el contacto con los demás o no puede guardar mensajes.
 shell-cut-off = { $problem } Puedes seguir escribiendo; la entrega puede retrasarse hasta que se solucione.

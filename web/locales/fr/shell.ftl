@@ -49,6 +49,7 @@ shell-reload-offer = chatty a été mis à jour. Rechargez pour utiliser la nouv
 shell-reload-unsaved = Ce navigateur ne peut pas enregistrer vos brouillons. Un rechargement les effacerait, et pourrait vous déconnecter.
 shell-reload = Recharger
 shell-offline = Vous êtes hors ligne. Les messages, réactions, votes et rappels seront envoyés plus tard.
+shell-no-server = Aucun serveur n’est disponible. Les messages, réactions, votes et rappels seront envoyés plus tard.
 shell-reconnecting = Reconnexion… Aucun serveur ne répond depuis { $duration }.
 shell-cut-off-problem = Votre serveur a perdu le contact avec les autres ou ne peut pas enregistrer de messages.
 shell-cut-off = { $problem } Vous pouvez continuer à écrire. La distribution peut être retardée tant que le problème persiste.
@@ -186,7 +187,7 @@ section-rooms =
         [one] { $count } salon
        *[other] { $count } salons
     }
-offline-page = Vous êtes hors ligne. Ceci peut être incomplet, et certains boutons nécessitent une connexion.
+offline-page = Aucune connexion. Ceci peut être incomplet, et certains boutons nécessitent une connexion.
 welcome-title = Bienvenue sur { $chat }, { $name }
 welcome-trial = Ce chat d’essai vous appartient. Voici trois choses à faire d’abord.
 welcome-owner = Ce chat vous appartient. Voici deux choses à faire d’abord.

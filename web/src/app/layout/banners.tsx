@@ -121,7 +121,7 @@ function ConnectionBanner({
   return (
     <div class="banner offline" role="status">
       <details>
-        <summary>{t("shell-offline")}</summary>
+        <summary>{navigator.onLine ? t("shell-no-server") : t("shell-offline")}</summary>
         {/* Screen readers should not announce every tick. */}
         <div aria-live="off">
           <small>{t("shell-reconnecting", { duration: formatDuration(sinceMs) })}</small>

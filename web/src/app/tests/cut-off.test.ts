@@ -41,7 +41,7 @@ test("the offline banner replaces the notice", async () => {
   await page.getByText(NOTICE).waitFor();
 
   await update(page, { connection: { connecting: { elapsed_ms: 25_000, errors: [] } } });
-  await page.getByText("You're offline.").waitFor();
+  await page.getByText("No server is available.").waitFor();
   expect(await page.getByText(NOTICE).count()).toBe(0);
   expect(await page.getByText(RESTORED).count()).toBe(0);
 });
