@@ -134,7 +134,9 @@ function Footer({ entry, alert, now, tabIndex, act }: Props): ComponentChildren 
 }
 
 export function Alert(props: Props): ComponentChildren {
-  const { alert, now, tabIndex } = props;
+  const { alert, tabIndex } = props;
+  // The servers' time is unknown after a start without a connection.
+  const now = props.now || Date.now();
   const stage = stageOf(alert, now);
   const isOver = stage === "resolved";
   const links = [
@@ -178,7 +180,7 @@ export function Alert(props: Props): ComponentChildren {
     <div class={`alert-card is-${stage}${alert.is_unpaged ? " is-unpaged" : ""}`}>
       <p class="alert-heading">{heading}</p>
       {details}
-      <Footer {...props} />
+      <Footer {...props} now={now} />
     </div>
   );
 }

@@ -1,7 +1,7 @@
 // The banner of a page, and the warnings that paging depends on a user.
 
 import { expect, test } from "vitest";
-import type { PagingWebhook } from "../../types";
+import type { AlertCard, PagingWebhook } from "../../types";
 import { PHONE, button, entriesOf, focused, sent, site, update } from "./helpers";
 
 const chatty = await site();
@@ -183,4 +183,30 @@ test("the banner about ntfy opens the notification settings at its form", async 
   await focused(page.getByRole("heading", { name: "Pages on your phone" }));
   const save = await button(page.locator(".ntfy"), "Save").boundingBox();
   expect(save && save.y + save.height).toBeLessThan(PHONE.viewport.height);
+});
+
+test("an alert counts down to its fallback by the device's clock while the servers' time is unknown", async () => {
+  const page = await chatty.open();
+  const entry = (await entriesOf(page)).at(-1)?.id ?? 0;
+  const alert: AlertCard = {
+    state: "firing",
+    title: "Disk full",
+    description: "",
+    labels: [],
+    source: "",
+    runbook: "",
+    group: "crew",
+    paged: [],
+    skipped_group: false,
+    is_group_unreachable: false,
+    is_unpaged: false,
+    started_ms: 1,
+    lasted_ms: null,
+    escalation: ["leads", (await page.evaluate(() => Date.now())) + 600_000],
+    pages_until_ms: Number.MAX_SAFE_INTEGER,
+    is_last_of_several: false,
+  };
+
+  await update(page, { clock_ms: 0, entries: { [entry]: { alert } } });
+  await page.getByText(/@leads\D+\d+\smin/).waitFor();
 });
