@@ -7,6 +7,7 @@ import { type SearchResult, search } from "./quick-switcher-search";
 import { t, tx } from "../../i18n";
 import { Avatar } from "../components/avatar";
 import { ExternalTag } from "../external/external-tag";
+import { PrivateIcon } from "../layout/conversation-row";
 import { ConversationAvatar, ConversationName } from "../people/conversation-name";
 import { peopleIn } from "../people/names";
 import { HandleAndTitle } from "../people/person-row";
@@ -129,6 +130,10 @@ export function ResultRow({ found }: { found: SearchResult }) {
     <>
       {peopleIn(entry).length > 0 ? (
         <ConversationAvatar conversation={entry} />
+      ) : entry.is_private ? (
+        <span class="prefix">
+          <PrivateIcon />
+        </span>
       ) : (
         <span class="prefix" aria-hidden="true">
           #

@@ -1,7 +1,7 @@
 // Hooks for components that show people or custom emoji.
 
 import { useEffect, useLayoutEffect, useReducer, useRef } from "preact/hooks";
-import type { ConversationSummary, CustomEmoji, PeopleSearch, Profile } from "../../types";
+import type { ConversationId, ConversationSummary, CustomEmoji, PeopleSearch, Profile } from "../../types";
 import type { ChatSession } from "../chat-session";
 import type { Navigation } from "../navigation";
 import { deepEqual } from "../util/deep-equal";
@@ -29,6 +29,11 @@ export class PeopleReader {
   /** See `plainName`. */
   name(person: PersonRef): string {
     return plainName(person, this.profile(person));
+  }
+
+  /** Whether this is a private room among the user's conversations. */
+  isPrivate(conversation: ConversationId): boolean {
+    return store.conversations.some(({ id, is_private }) => is_private && deepEqual(id, conversation));
   }
 
   /** `general`, `Ann Lee` or `Dana, Cid`. */

@@ -26,11 +26,12 @@ interface Props {
 
 /** Where and when the message was sent. The name is a link to the message. */
 function Place({ hit: { conversation: id, name, link, time_ms, is_reply }, now }: Props): JSX.Element {
-  const title = usePeople().conversationName({ id, name });
+  const people = usePeople();
+  const title = people.conversationName({ id, name });
   const details = [formatShortDay(time_ms, now), ...(is_reply ? [t("search-page-in-a-thread")] : [])];
   return (
     <p class="hit-place">
-      <Icon name={"room" in id ? "hash" : "person"} />
+      <Icon name={"person" in id ? "person" : people.isPrivate(id) ? "lock" : "hash"} />
       <a href={linkToMessage(link)}>
         <bdi>{"room" in id ? title.replace(/^#/, "") : t("search-page-messages-with", { name: title })}</bdi>
       </a>
@@ -62,7 +63,8 @@ export function MessageHit({ hit, now, context }: Props & { context: SearchConte
   const { conversation, entry, link } = hit;
   const toggle = (): void => act({ expand_hit: context ? null : link });
   // A preview, unlike a card, doesn't show the file's name.
-  const showsName = entry?.file && previewStyle(entry.file) && hit.file_name.some((span) => "highlight" in span);
+  const showsName =
+    entry?.file && previewStyle(entry.file) && hit.file_name.some((span) => "highlight" in span);
   const message = (entry: TimelineEntry): JSX.Element => (
     <StandaloneMessage
       {...{ entry, now }}
