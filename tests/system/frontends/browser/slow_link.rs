@@ -36,7 +36,8 @@ impl Line {
             for browser in end.incoming().flatten() {
                 // If the server isn't listening, drop the connection.
                 if let Ok(server) = TcpStream::connect((Ipv4Addr::LOCALHOST, there)) {
-                    join(&laid, browser, server);
+                    let line = Arc::clone(&laid);
+                    thread::spawn(move || join(line, browser, server));
                 }
             }
         });
@@ -75,14 +76,24 @@ impl Line {
     }
 }
 
-fn join(line: &Arc<Line>, browser: TcpStream, server: TcpStream) {
-    let both = |stream: &TcpStream| stream.try_clone().expect("a socket");
-    let up = Arc::clone(line);
-    let down = Arc::clone(line);
-    let from = both(&browser);
-    let to = both(&server);
-    thread::spawn(move || up.up(from, to));
-    thread::spawn(move || down.down(server, browser));
+/// Forwards a connection in both directions, until it ends.
+fn join(line: Arc<Line>, client: TcpStream, server: TcpStream) {
+    // The servers probe their web address, which is neither slowed down nor counted.
+    let line = if is_browser(&client) { line } else { Arc::default() };
+
+    let from = client.try_clone().expect("a socket");
+    let to = server.try_clone().expect("a socket");
+    thread::scope(|scope| {
+        scope.spawn(|| line.up(from, to));
+        line.down(server, client);
+    });
+}
+
+/// Waits for a connection's first request, and checks its user agent.
+fn is_browser(client: &TcpStream) -> bool {
+    let mut request = [0; 4096];
+    let length = client.peek(&mut request).unwrap_or(0);
+    String::from_utf8_lossy(&request[..length]).contains("Mozilla/")
 }
 
 /// Starts a cluster in which `s1` serves the web app through the proxy.
