@@ -12,6 +12,7 @@ use super::stalls::News;
 use super::stored::{StoredAlert, message_of};
 use super::writer::EditReason;
 use crate::bugs::bug;
+use crate::chat::features::room::paging::LossCause;
 use crate::chat::sessions::messages::recent::MidLookup;
 use crate::store::is_before_cutoff;
 use crate::types::alert::{AlertContent, PAGES_FOR_MS, Report};
@@ -61,11 +62,11 @@ impl ReportApplier<'_, '_> {
     fn fire_key(&mut self, report: &Report, messages: &[&StoredAlert]) -> Result<(), ReportError> {
         let now_ms = self.writer.now_ms();
         let resolved_ms = messages.iter().filter_map(|stored| stored.report()?.resolved_ms).max();
-        let restored_ms = self.writer.chat.state.restored_ms;
+        let loss_ms = self.latest_loss_ms();
 
         // An older message with the same labels doesn't count: an alert has rejoined the group.
         let ongoing = messages.iter().copied().filter(|stored| {
-            is_ongoing(stored, resolved_ms, now_ms) && !may_hide_outage(stored, restored_ms)
+            is_ongoing(stored, resolved_ms, now_ms) && !may_hide_outage(stored, loss_ms)
         });
         let newest = ongoing.max_by_key(|stored| stored.started_ms());
         if let Some(stored) = newest.filter(|stored| stored.fires_with(&report.labels)) {
@@ -100,6 +101,16 @@ impl ReportApplier<'_, '_> {
             self.writer.supersede(stored)?;
         }
         Ok(())
+    }
+
+    /// When a resolution may last have been lost: by a restore, or by a server that refused it. The
+    /// latter is known from the webhook's loss alert.
+    fn latest_loss_ms(&self) -> Option<u64> {
+        let contents = self.candidates.iter().filter_map(|stored| stored.content.as_ref());
+        let refusals_ms = contents
+            .filter(|content| content.report.fingerprint == LossCause::Unwritable.fingerprint())
+            .map(|content| content.fired_ms);
+        refusals_ms.chain(self.writer.chat.state.restored_ms).max()
     }
 
     /// Makes a firing message show another report, without changing when it pages.
@@ -221,10 +232,8 @@ fn is_ongoing(stored: &StoredAlert, resolved_ms: Option<u64>, now_ms: u64) -> bo
     is_recent && !is_over
 }
 
-/// Whether a message is acknowledged, and a restore at `restored_ms` may have lost its resolution.
-fn may_hide_outage(stored: &StoredAlert, restored_ms: Option<u64>) -> bool {
-    let Some((content, restored_ms)) = stored.content.as_ref().zip(restored_ms) else {
-        return false;
-    };
-    stored.is_acknowledged && content.fired_ms < restored_ms
+/// Whether a message is acknowledged, and its resolution may have been lost at `loss_ms`.
+fn may_hide_outage(stored: &StoredAlert, loss_ms: Option<u64>) -> bool {
+    let Some((content, loss_ms)) = stored.content.as_ref().zip(loss_ms) else { return false };
+    stored.is_acknowledged && content.fired_ms < loss_ms
 }

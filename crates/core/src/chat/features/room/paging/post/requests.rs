@@ -138,6 +138,11 @@ impl Delivery<'_> {
         let mut messages: Vec<_> =
             just_changed.filter(|message| message.account == webhook.account).collect();
 
+        // A key's acknowledgement no longer counts if its resolution may have been refused since.
+        if self.kind == AlertKind::Keyed {
+            messages.extend(open_alerts.find(webhook.account, LossCause::Unwritable.fingerprint()));
+        }
+
         for report in self.reports {
             // A message may have none of the derived IDs, because retention made it use another
             // time, or because its start differs.

@@ -2,7 +2,7 @@
 
 use super::{HOUR, Setup, Step, assert_must_retry, content_of, firing, resolved};
 use crate::chat::features::admin::tests::owner::submit;
-use crate::chat::features::room::paging::PostKeyedAlert;
+use crate::chat::features::room::paging::{LossCause, PostKeyedAlert, ReportLostAlerts};
 use crate::chat::features::timeline::annotations::React;
 use crate::chat::tests::world::Fsync;
 use crate::types::alert::State::{Acknowledged, Firing, Resolved};
@@ -245,4 +245,24 @@ fn acknowledgement_from_a_backup_hides_no_outage_after_the_restore() {
     setup.acknowledge();
     setup.fire_with_label(1);
     assert_eq!(setup.alerts(), [(Acknowledged, 1); 2]);
+}
+
+#[test]
+fn acknowledgement_hides_no_outage_after_a_refusal() {
+    let mut setup = Setup::new();
+    setup.fire_with_label(1);
+    setup.world.pass_ms(1000);
+    let refusal = ReportLostAlerts::new(setup.secret.clone(), LossCause::Unwritable);
+    assert_eq!(setup.send(&refusal), "done");
+    setup.world.pass_ms(1000);
+    setup.acknowledge();
+    setup.world.pass_ms(1000);
+
+    setup.fire_with_label(1);
+    assert_eq!(setup.alerts(), [(Acknowledged, 1), (Acknowledged, 1), (Firing, 0)]);
+
+    // The new message covers the repeats of this outage.
+    setup.acknowledge();
+    setup.fire_with_label(1);
+    assert_eq!(setup.alerts(), [(Acknowledged, 1); 3]);
 }
