@@ -492,6 +492,11 @@ impl Node {
         self.availability.delay.disk_wait >= STUCK_AFTER
     }
 
+    /// Whether this server's current write has taken [`HUNG_AFTER`].
+    pub(super) fn is_hung(&self) -> bool {
+        self.availability.delay.disk_wait >= HUNG_AFTER
+    }
+
     /// Withdraws this server or lets it return, and logs the change.
     fn decide_withdrawal(&mut self) {
         if self.is_withdrawn() && !self.should_stay_withdrawn() {
@@ -516,7 +521,7 @@ impl Node {
             members.is_remote(name) && members.relies_on(name) && self.has_responsive_link(name)
         };
 
-        self.availability.delay.disk_wait >= HUNG_AFTER
+        self.is_hung()
             && self.availability.ready_reports().next().is_none()
             && members.others().any(|server| can_take_clients(&server.name))
     }

@@ -41,7 +41,7 @@ impl Node {
     /// removal, and no peer needs it any more.
     #[doc(hidden)]
     pub fn is_departure_stuck(&self) -> bool {
-        self.is_departing() && self.disk_failing && self.links.is_empty()
+        self.is_departing() && (self.disk_failing || self.is_hung()) && self.links.is_empty()
     }
 
     /// Advances this server's departure, or cancels it with `None`.

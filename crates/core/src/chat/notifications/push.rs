@@ -309,6 +309,14 @@ fn responsive_peers(node: &Node) -> impl Iterator<Item = &ServerName> {
     })
 }
 
+/// Whether this server may lack events that the others have, and so must leave notifying to them.
+/// One that is being removed loses its links, and may never learn more.
+fn may_be_behind(node: &Node) -> bool {
+    node.state() == ServerState::CatchingUp
+        || (node.is_withdrawn() && !bug!(PagesWhileWithdrawn))
+        || node.is_departing()
+}
+
 /// How long this server leaves an account's pushes to the servers that rank before it.
 fn rank_delay(node: &Node, account: AccountId) -> Duration {
     if bug!(PushUnranked) { Duration::ZERO } else { RANK_DELAY * rank(node, account) }
@@ -570,9 +578,8 @@ impl Pushes {
                 return;
             }
 
-            // A server that is catching up, or has withdrawn, may still lack deletions, removals and
-            // read markers.
-            if node.reported_state() == ServerState::CatchingUp && !bug!(PushWhileBehind) {
+            // This server may lack deletions, removals and read markers.
+            if may_be_behind(node) && !bug!(PushWhileBehind) {
                 self.held_until = now.time + RECHECK_DELAY;
                 return;
             }

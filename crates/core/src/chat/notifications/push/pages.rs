@@ -29,7 +29,7 @@ use super::on_call::{Member, OnCallTeam};
 use super::open_alerts::{OpenAlert, Source};
 use super::page_slots::{PAGES_MAX, PageSlots};
 use super::reminders::{INTERVAL_MS, LAST_ROUND};
-use super::{Pushes, RANK_DELAY, rank_score, responsive_peers};
+use super::{Pushes, RANK_DELAY, may_be_behind, rank_score, responsive_peers};
 use crate::bugs::bug;
 use crate::chat::notifications::describe::{Description, describe};
 use crate::chat::notifications::{Context, Effect};
@@ -39,7 +39,6 @@ use crate::types::id::{AccountId, Origin};
 use crate::types::loss_texts;
 use crate::types::push::{Push, PushId, PushOutcome, Subscription, SubscriptionId, Urgency};
 use crate::types::time::{Key, Now, Time};
-use crate::wire::session::ServerState;
 
 /// How often a server checks who is owed a page.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -501,9 +500,8 @@ impl Pushes {
             self.pages.undelivered = self.find_undelivered(context, node, now_ms);
         }
 
-        // A server that is catching up may still lack acknowledgements, and changes of the groups.
-        // So may one that has withdrawn, for example because its disk hangs.
-        if node.reported_state() == ServerState::CatchingUp && !bug!(PagesWhileWithdrawn) {
+        // This server may lack acknowledgements, and changes of the groups.
+        if may_be_behind(node) {
             return Vec::new();
         }
 
