@@ -109,6 +109,14 @@ fn acknowledging_all_alerts_warns_while_only_one_server_has_that() {
 
     let ran = team.bob.run(&["paging", "acknowledge", "alerts"]);
     assert!(ran.status.success() && ran.errors.contains("on one server only"), "{ran:?}");
+
+    // The other servers might have alerts that this one lacks.
+    for command in [&["paging", "acknowledge", "alerts"][..], &["paging", "status"]] {
+        eventually("the command warns of the lost contact", LONG, || {
+            let errors = team.bob.run(command).errors;
+            if errors.contains("may be open there") { Ok(()) } else { Err(errors) }
+        });
+    }
 }
 
 #[test]

@@ -76,6 +76,7 @@ pub async fn run(context: &CommandContext, command: &PagingCommand) -> Result<()
             let chat = context.connect(Answers::Anywhere).await?;
             let room = require_room(chat, room).await?;
             let count = chat.acknowledge_and_count_alerts(&room).await?;
+            warn_if_cut_off(chat);
             print_done("acknowledged", &describe_acknowledged(count))
         }
         // Clap allows a missing URL only with `--off`.
@@ -117,10 +118,21 @@ fn describe_acknowledged(count: Option<u64>) -> String {
     }
 }
 
+/// Warns if what the server has just said about open alerts may not hold for the other servers.
+fn warn_if_cut_off(chat: &Chat) {
+    if chat.is_cut_off() {
+        warn(
+            "this server has lost contact with the others, or can't store messages. Alerts may be \
+             open there and go on paging. Try another server.",
+        );
+    }
+}
+
 /// Prints each paging webhook that the user can see, and then whether the user's own pages arrive.
 async fn status(context: &CommandContext) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
     let status = chat.paging().await?;
+    warn_if_cut_off(chat);
     if status.webhooks.is_empty() {
         printer::note("No paging webhook concerns you.");
     }
