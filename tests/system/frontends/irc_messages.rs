@@ -186,9 +186,16 @@ fn sender_of_too_many_mentions_is_warned_on_irc_and_in_the_shell() {
     let replies = bob.command(&format!("PRIVMSG #tea :{text}"));
     assert!(replies[0].text().contains("only the first 16"), "{replies:?}");
 
-    let ran = ann.run(&["send", "tea", &text]);
-    assert!(ran.errors.contains("only the first 16"), "{ran:?}");
-    assert_eq!(ann.history("tea"), [text.clone(), text]);
+    let file = cluster.server("s1").config().display().to_string();
+    let commands: [&[&str]; 3] = [
+        &["send", "tea", &text],
+        &["send", "tea", &text, "--at", "1h"],
+        &["upload", "tea", &file, &text],
+    ];
+    for command in commands {
+        let ran = ann.run(command);
+        assert!(ran.status.success() && ran.errors.contains("only the first 16"), "{ran:?}");
+    }
 }
 
 #[test]

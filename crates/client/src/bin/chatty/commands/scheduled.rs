@@ -6,7 +6,7 @@ use chatty_client::{Chat, Mid, NotSent, Scheduled, Target};
 use chatty_view::commands::moderation::parse_duration_ms;
 use serde_json::json;
 
-use super::send::{read_text, resolve_extras};
+use super::send::{mention_warning, read_text, resolve_extras};
 use crate::Trouble;
 use crate::args::{Answers, ExtrasArgs};
 use crate::commands::run::CommandContext;
@@ -62,6 +62,9 @@ pub async fn schedule(
         When::After(delay_ms) => chat.clock_ms().await?.saturating_add(delay_ms),
     };
 
+    if let Some(warning) = mention_warning(&to, &text) {
+        note(&warning);
+    }
     let message = chat.schedule(to, &text, &extras, at_ms).await?;
     let mid = message.mid.to_string();
 

@@ -269,7 +269,7 @@ async fn send_and_check_room(
 }
 
 /// Warns if a message mentions more users than it can notify. A direct message mentions nobody.
-fn mention_warning(to: &Target, text: &str) -> Option<String> {
+pub fn mention_warning(to: &Target, text: &str) -> Option<String> {
     to.room_name().and_then(|_| mentioned::limit_warning(text))
 }
 

@@ -24,7 +24,7 @@ use crate::Trouble;
 use crate::args::{ExtrasArgs, room_name};
 use crate::commands::rooms::{new_room_warning, shell_quote};
 use crate::commands::run::{CommandContext, target};
-use crate::commands::send::{ACK_TIMEOUT, resolve_extras};
+use crate::commands::send::{ACK_TIMEOUT, mention_warning, resolve_extras};
 use crate::commands::signals::StopSignals;
 use crate::files::{LocalFile, Metadata};
 use crate::output::json::{FileObject, milliseconds};
@@ -78,6 +78,9 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     let started = Instant::now();
     let to = target(&arguments.room)?;
     let caption = arguments.text.as_deref().unwrap_or_default();
+    if let Some(warning) = mention_warning(&to, caption) {
+        printer::note(&warning);
+    }
     let input = Input::open(&arguments.file)?;
     let chat = context.connect_for_transfer().await?;
     let extras = resolve_extras(chat, &to, &arguments.extras).await?;
