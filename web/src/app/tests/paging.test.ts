@@ -210,3 +210,16 @@ test("an alert counts down to its fallback by the device's clock while the serve
   await update(page, { clock_ms: 0, entries: { [entry]: { alert } } });
   await page.getByText(/@leads\D+\d+\smin/).waitFor();
 });
+
+test("the note about an ordinary message does not cover an urgent one on a phone", async () => {
+  const page = await chatty.open("/", PHONE);
+  await page.evaluate(() => {
+    const elsewhere = { room: "room-watch-plan" };
+    window.stub.notify(elsewhere, { link: "message/fire", text: "Fire", is_urgent: true });
+    window.stub.notify(elsewhere, { link: "message/tea", text: "Tea", time_ms: Number.MAX_SAFE_INTEGER });
+  });
+
+  const note = await page.locator(".message-alert button").boundingBox();
+  const banner = await page.locator(".urgent-banner").boundingBox();
+  expect(note && banner && note.y + note.height <= banner.y).toBe(true);
+});
