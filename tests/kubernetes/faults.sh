@@ -52,7 +52,7 @@ upgrade --set env.CHATTY_DRAIN=20
 rolls_out
 
 step 'a rollback to the first revision after losing all volumes'
-kubectl delete pvc/data-chat-{0,1,2} pod/chat-{0,1,2} >/dev/null
+renew pvc/data-chat-{0,1,2} pod/chat-{0,1,2}
 eventually is_past "$deadline"
 helm rollback chat 1 >/dev/null
 eventually prints 'has passed' kubectl logs job/chat-create

@@ -47,3 +47,16 @@ spec:
   nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: kubernetes.io/hostname, operator: Exists }] }] } }
 TEXT
 done | kubectl apply -f - >/dev/null
+
+# Deletes objects that their StatefulSet creates again. kubectl's own wait can hang if one of them is back at once.
+renew() { # OBJECT…
+  local old
+  old=$(kubectl get "$@" -o json | jq -r '.items[].metadata.uid')
+  kubectl delete --wait=false "$@" >/dev/null
+  eventually are_gone "$old"
+}
+
+are_gone() { # UIDS
+  local objects
+  objects=$(kubectl get pods,pvc -o json) && ! grep -qF "$1" <<<"$objects"
+}

@@ -114,7 +114,7 @@ publish 5
 chat_until is_settled 5
 
 step 'a volume is deleted'
-kubectl delete pvc/data-chat-0 pod/chat-0 >/dev/null
+renew pvc/data-chat-0 pod/chat-0
 chat_until has_logged 0 'Joined the cluster'
 chat_until is_settled 5
 [[ $(pod_ids) == *"${ids#* }" ]] || fail 'scaling restarted a pod'
@@ -156,7 +156,7 @@ on 0 chatty-server remove "$(chatty-server status --dir site | cut -d ' ' -f 1 |
 step 'all volumes are lost'
 recipe backup
 eventually has_logged 0 'saved .* in /backups/'
-kubectl delete pvc/{data,backups}-chat-{0,1,2} pod/chat-{0,1,2} >/dev/null
+renew pvc/{data,backups}-chat-{0,1,2} pod/chat-{0,1,2}
 # Once they have found each other, they would be able to create a chat.
 are_all_empty() { has_logged "$1" 'If all servers have lost their data' && on "$1" chatty-server scale-down --limit 0 "chat-$1.chat-peers.default.svc" 2>&1 | grep -c 'it is empty' | grep -x 2; }
 set +o pipefail
