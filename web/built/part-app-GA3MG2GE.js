@@ -1,1 +1,0 @@
-import{ca as a,da as b}from"./part-chunk-QQ3BT5K7.js";import"./part-chunk-BUU5HI7Q.js";import"./part-chunk-YKTRT5YQ.js";import"./part-chunk-45FTZBWL.js";import"./part-chunk-E6GUDNXM.js";export{b as App,a as renderFirstScreen};
