@@ -80,7 +80,9 @@ fn messages_are_sent_changed_and_read_as_on_the_command_line() {
 #[test]
 fn receipt_warns_of_too_many_mentions() {
     let cluster = TestCluster::up(1);
-    let api = Api::of(&cluster, &cluster.user("ann"));
+    let ann = cluster.user("ann");
+    ann.ok(&["join", "lobby"]);
+    let api = Api::of(&cluster, &ann);
     let names: Vec<_> = (1..=17).map(|number| format!("@kid{number}")).collect();
     let receipt = api.send("lobby", &names.join(" "));
     assert!(receipt["warning"].as_str().unwrap().contains("only the first 16"), "{receipt}");

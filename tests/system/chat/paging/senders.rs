@@ -191,16 +191,17 @@ fn refused_request_pages_once_for_each_cause() {
     assert_eq!(team.post(0, &storm).status, 413);
     expected.last_alert("firing");
 
-    // The request's session must outlast the wait for this body.
-    let stalled = HttpConnection::send("POST", url, &["Content-Length: 100"], b"{");
-    assert_eq!(stalled.finish().status, 408);
-    expected.new_alert();
-
     // This sender disconnects in the middle of its body.
     drop(HttpConnection::send("POST", url, &["Content-Length: 100"], b"{"));
     expected.new_alert();
-    assert_eq!(team.post(0, "{}").status, 400);
+
+    // A body that never ends has the same cause. The request's session must outlast the wait for it.
+    let stalled = HttpConnection::send("POST", url, &["Content-Length: 100"], b"{");
+    assert_eq!(stalled.finish().status, 408);
     expected.last_alert("firing");
+
+    assert_eq!(team.post(0, "{}").status, 400);
+    expected.new_alert();
 }
 
 #[test]
