@@ -252,6 +252,7 @@ fn gateways_ask_the_replica_about_rooms_and_users_only_for_a_reader() {
         ("web/api/slack/links.rs", "seal_app_url"),
         ("web/api/slack/webhook_ids.rs", "names_for_webhook"),
         ("web/hooks.rs", "on_alert_refused"),
+        ("web/hooks.rs", "on_resolution_refused"),
         ("web/hooks.rs", "reports_refused_alerts"),
         ("web/invitation.rs", "inviter_name"),
         ("web/invitation.rs", "preview_link"),

@@ -385,7 +385,7 @@ fn banned_user_on_call_cannot_acknowledge() {
 }
 
 #[test]
-fn firing_key_that_a_withdrawn_server_refuses_is_reported_as_lost() {
+fn report_and_resolution_that_a_withdrawn_server_refuses_are_reported_as_lost() {
     let team = Team::new(3);
     let faults = Faults::prepare(&team.cluster);
     team.cluster.wait_converged();
@@ -405,15 +405,25 @@ fn firing_key_that_a_withdrawn_server_refuses_is_reported_as_lost() {
     assert_eq!(team.post(0, r#"{"key":"db1","status":"firing","text":"Full"}"#).status, 503);
 
     // Another server posts the alert while the disk still hangs.
-    eventually("s2 has the alert about the loss", LONG, || {
-        let history = format!("{:?}", team.ann.on("s2").ok(&["history", "alerts"]));
-        if history.contains("a server could not store them") { Ok(()) } else { Err(history) }
-    });
+    let wait_for_loss_alerts = |expected: usize| {
+        eventually(&format!("s2 has {expected} alerts about losses"), LONG, || {
+            let history = team.ann.on("s2").ok(&["history", "alerts"]);
+            let messages = history.iter().map(ToString::to_string);
+            let count = messages.filter(|text| text.contains("could not store them")).count();
+            if count == expected { Ok(()) } else { Err(format!("{history:?}")) }
+        });
+    };
+    wait_for_loss_alerts(1);
     assert!(team.cluster.log_of("s1").contains("an alert was refused"));
+
+    // That alert doesn't cover a key that fires later.
+    assert_eq!(team.post(1, r#"{"key":"db1","status":"firing","text":"Full"}"#).status, 200);
+    assert_eq!(team.post(0, r#"{"key":"db1","status":"resolved"}"#).status, 503);
+    wait_for_loss_alerts(2);
 
     faults.heal();
     wait_for_ready("s1");
-    team.wait_for_states(&["firing"]);
+    team.wait_for_states(&["firing"; 3]);
 }
 
 /// The steps are in `tests/browser/paging.js`.

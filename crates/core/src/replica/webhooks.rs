@@ -93,6 +93,16 @@ impl Replica {
         refusals::on_refused(&mut self.chat, &mut self.node, now, webhook)
     }
 
+    /// Takes note that the resolution of the key with this fingerprint was refused. Unless another
+    /// server accepts a copy, an alert says so, and the key's acknowledgement no longer counts.
+    pub fn on_resolution_refused(&mut self, now: Now, secret: &Secret, fingerprint: u64) {
+        let Some(webhook) = self.webhook_for_loss(secret) else { return };
+
+        self.check_for_stall(now.time);
+        let now = self.node.tick(now);
+        refusals::on_resolution_refused(&mut self.chat, now, webhook, fingerprint);
+    }
+
     /// The webhook with this secret, unless this server may only be restarting. Senders often post
     /// to every server, so a planned restart would otherwise page someone.
     fn webhook_for_loss(&self, secret: &Secret) -> Option<AccountId> {

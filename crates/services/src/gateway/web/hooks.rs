@@ -97,6 +97,8 @@ struct HookError {
     /// Whether the request has a report that its sender may not repeat after a 503. `None` if
     /// the body has not been parsed.
     loses_alert: Option<bool>,
+    /// The fingerprint of the key that the request would have resolved.
+    resolved_key: Option<u64>,
 }
 
 impl HookError {
@@ -108,6 +110,7 @@ impl HookError {
             retry_ms: 0,
             loss_cause: None,
             loses_alert: None,
+            resolved_key: None,
         }
     }
 
@@ -193,7 +196,11 @@ impl WebGateway {
                 // The core ignores this unless the secret may be that of a paging webhook.
                 let secret = secret_in(request.uri.path());
                 let reason = error.reason.clone();
+                let resolved_key = error.resolved_key;
                 self.0.inbox.submit(move |replica, now| {
+                    if let Some(fingerprint) = resolved_key {
+                        replica.on_resolution_refused(now, &secret, fingerprint);
+                    }
                     if let Some(webhook) = replica.on_alert_refused(now, &secret, &reason) {
                         tracing::warn!(%webhook, "an alert was refused, and may be lost: {reason}");
                     }

@@ -54,6 +54,12 @@ impl Alerts {
             Self::Keyed(report) | Self::Event { report, .. } => report.is_some(),
         }
     }
+
+    /// The fingerprint of the key that the request resolves.
+    pub(super) fn resolved_key(&self) -> Option<u64> {
+        let (Self::Keyed(report) | Self::Event { report, .. }) = self else { return None };
+        report.as_ref().filter(|report| report.is_resolved()).map(|report| report.fingerprint)
+    }
 }
 
 /// Parses a request's body. `request_key` identifies the alert if the body doesn't. It should be the

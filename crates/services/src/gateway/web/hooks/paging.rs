@@ -80,10 +80,11 @@ impl PagingRequest {
         let receiving = self.receive(share, body, headers);
         let (alerts, _memory) = until(Instant::now() + REQUEST_LIMIT, receiving).await?;
         let loses_alert = Some(alerts.is_lost_if_refused());
+        let resolved_key = alerts.resolved_key();
 
         // Posting has its own time, so that a slow upload doesn't cut it short.
         let result = until(Instant::now() + REQUEST_LIMIT, self.post(alerts)).await;
-        result.map_err(|error| HookError { loses_alert, ..error })
+        result.map_err(|error| HookError { loses_alert, resolved_key, ..error })
     }
 
     /// Reads and parses the body, within the webhook's share of the memory and the threads.

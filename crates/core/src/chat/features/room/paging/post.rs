@@ -17,7 +17,8 @@
 //! - `budgets.rs`: the rate limits
 //! - `stalls.rs`: noticing that requests may have waited while this server didn't run
 //! - `persisted.rs`: watching what any server has written
-//! - `background.rs`: writing without a request, for `losses.rs`, `overtaken.rs` and `revived.rs`
+//! - `background.rs`: writing without a request, for `losses.rs`, `overtaken.rs`, `resolutions.rs`
+//!   and `revived.rs`
 //! - `refusals.rs`: having another server post a loss alert
 
 mod background;
@@ -31,6 +32,7 @@ mod persisted;
 mod recent_writes;
 mod reports;
 pub(crate) mod requests;
+mod resolutions;
 mod revived;
 pub(crate) mod stalls;
 mod stored;
@@ -44,6 +46,7 @@ use losses::Losses;
 use overtaken::OvertakenAlerts;
 use recent_writes::RecentWrites;
 use refusals::Refusals;
+use resolutions::RefusedResolutions;
 use revived::RevivedAlerts;
 use stalls::Stalls;
 
@@ -55,6 +58,7 @@ pub(crate) struct AlertPosts {
     budgets: Budgets,
     losses: Losses,
     refusals: Refusals,
+    resolutions: RefusedResolutions,
     overtaken: OvertakenAlerts,
     revived: RevivedAlerts,
     background: Background,
@@ -69,6 +73,7 @@ impl AlertPosts {
             budgets: Budgets::default(),
             losses: Losses::default(),
             refusals: Refusals::default(),
+            resolutions: RefusedResolutions::default(),
             overtaken: OvertakenAlerts::default(),
             revived: RevivedAlerts::default(),
             background: Background::default(),

@@ -1,4 +1,5 @@
-//! Runs the writes that no request waits for, from `losses.rs`, `overtaken.rs` and `revived.rs`.
+//! Runs the writes that no request waits for, from `losses.rs`, `overtaken.rs`, `resolutions.rs` and
+//! `revived.rs`.
 //!
 //! They are done in batches. Like a request, a batch first reads the messages that it depends on.
 //! Work stays pending until it is done, so a server that can't write now does it later.
@@ -8,6 +9,7 @@ use std::time::Duration;
 use super::AlertPosts;
 use super::losses::Loss;
 use super::overtaken;
+use super::resolutions::RefusedKey;
 use super::revived::Suspect;
 use super::stored::StoredAlert;
 use super::writer::AlertWriter;
@@ -27,6 +29,8 @@ const LOSSES_PER_BATCH: usize = 8;
 const OVERTAKEN_PER_BATCH: usize = 256;
 /// The most revived alerts in one batch. Each looks up all messages of its key.
 const REVIVED_PER_BATCH: usize = 32;
+/// The most refused resolutions in one batch. Each looks up all messages of its key.
+const RESOLUTIONS_PER_BATCH: usize = 32;
 /// The pause between two batches.
 const BATCH_GAP: Duration = Duration::from_millis(50);
 /// The delay after a batch could not be read or written.
@@ -41,6 +45,7 @@ struct Batch {
     losses: Vec<Loss>,
     overtaken: Vec<Identity>,
     revived: Vec<Suspect>,
+    resolutions: Vec<RefusedKey>,
 }
 
 /// The progress of the pending work.
@@ -56,7 +61,12 @@ impl AlertPosts {
     pub(crate) fn next_deadline(&self) -> Option<Time> {
         let has_work = !self.losses.pending.is_empty() || !self.overtaken.pending.is_empty();
         let not_before = self.background.not_before;
-        let due = if has_work { not_before } else { self.revived.next_deadline()?.max(not_before) };
+        let delayed = [self.revived.next_deadline(), self.resolutions.next_deadline()];
+        let due = if has_work {
+            not_before
+        } else {
+            delayed.into_iter().flatten().min()?.max(not_before)
+        };
         self.background.reading.is_none().then_some(due)
     }
 
@@ -115,6 +125,8 @@ impl Chat {
         let overtaken: Vec<_> =
             posts.overtaken.pending.keys().copied().take(OVERTAKEN_PER_BATCH).collect();
         let revived: Vec<_> = posts.revived.due(now.time).take(REVIVED_PER_BATCH).collect();
+        let resolutions: Vec<_> =
+            posts.resolutions.due(now.time).take(RESOLUTIONS_PER_BATCH).collect();
 
         let now_ms = node.clock.client_time_ms(now);
         let mut messages = overtaken.clone();
@@ -124,13 +136,16 @@ impl Chat {
         for suspect in &revived {
             messages.extend(suspect.candidate_messages(&self.pushes.open_alerts));
         }
+        for key in &resolutions {
+            messages.extend(key.candidate_messages(&self.pushes.open_alerts));
+        }
         messages.sort_unstable();
         messages.dedup();
 
         let token = self.sessions.read_token();
         let durable_seq = node.broadcast.durable().upto(node.own_log());
         self.alert_posts.background.reading =
-            Some(Batch { token, durable_seq, losses, overtaken, revived });
+            Some(Batch { token, durable_seq, losses, overtaken, revived, resolutions });
         node.emit(Output::Read(token, Query::Lines(messages)));
     }
 
@@ -171,6 +186,9 @@ impl Batch {
         }
         for suspect in &self.revived {
             has_succeeded &= suspect.replace(writer, candidates, self.durable_seq).is_ok();
+        }
+        for key in &self.resolutions {
+            has_succeeded &= key.check(writer, candidates, self.durable_seq).is_ok();
         }
         has_succeeded
     }

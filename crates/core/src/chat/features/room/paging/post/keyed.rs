@@ -106,11 +106,7 @@ impl ReportApplier<'_, '_> {
     /// When a resolution may last have been lost: by a restore, or by a server that refused it. The
     /// latter is known from the webhook's loss alert.
     fn latest_loss_ms(&self) -> Option<u64> {
-        let contents = self.candidates.iter().filter_map(|stored| stored.content.as_ref());
-        let refusals_ms = contents
-            .filter(|content| content.report.fingerprint == LossCause::Unwritable.fingerprint())
-            .map(|content| content.fired_ms);
-        refusals_ms.chain(self.writer.chat.state.restored_ms).max()
+        latest_refusal_ms(self.candidates.iter()).max(self.writer.chat.state.restored_ms)
     }
 
     /// Makes a firing message show another report, without changing when it pages.
@@ -204,6 +200,17 @@ impl ReportApplier<'_, '_> {
     }
 }
 
+/// When a webhook last said in one of its `messages` that a server had refused a report.
+pub(super) fn latest_refusal_ms<'a>(
+    messages: impl Iterator<Item = &'a StoredAlert>,
+) -> Option<u64> {
+    messages
+        .filter_map(|stored| stored.content.as_ref())
+        .filter(|content| content.report.fingerprint == LossCause::Unwritable.fingerprint())
+        .map(|content| content.fired_ms)
+        .max()
+}
+
 /// The one of a key's `messages` that started last.
 fn newest_of<'a>(messages: &[&'a StoredAlert]) -> Option<&'a StoredAlert> {
     messages.iter().copied().max_by_key(|stored| stored.started_ms())
@@ -219,7 +226,7 @@ pub(super) fn next_start_ms(messages: &[&StoredAlert], now_ms: u64) -> u64 {
 
 /// Whether a keyed alert's message stands for the current outage. `resolved_ms` is the time of the
 /// key's latest resolution.
-fn is_ongoing(stored: &StoredAlert, resolved_ms: Option<u64>, now_ms: u64) -> bool {
+pub(super) fn is_ongoing(stored: &StoredAlert, resolved_ms: Option<u64>, now_ms: u64) -> bool {
     let Some(content) = &stored.content else { return false };
 
     // A resolution can be a separate message, if it arrived on the other side of a partition.

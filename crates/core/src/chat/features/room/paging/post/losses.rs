@@ -1,8 +1,9 @@
 //! Posts *loss alerts*, which say that some of a webhook's own alerts may page nobody.
 //!
-//! There is at most one a day for each webhook and cause. Its report has no start time, so its ID
-//! is derived from the current period. Servers that post it at once therefore post one message, and
-//! looking up the IDs of the last day finds an earlier one even if it was deleted.
+//! There is at most one a day for each webhook and cause, apart from those of `resolutions.rs`. Its
+//! report has no start time, so its ID is derived from the current period. Servers that post it at
+//! once therefore post one message, and looking up the IDs of the last day finds an earlier one even
+//! if it was deleted.
 //!
 //! A loss is *silent* if that day's alert is no longer open, so that nobody is paged for it. The
 //! server then fails its health check for a while. So does a server that has refused an alert
@@ -128,7 +129,7 @@ impl Loss {
         self.cause != LossCause::TooManyOpen
     }
 
-    fn report(self) -> Report {
+    pub(super) fn report(self) -> Report {
         Report {
             fingerprint: self.cause.fingerprint(),
             title: self.cause.title().into(),

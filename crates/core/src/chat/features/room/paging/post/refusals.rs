@@ -9,6 +9,8 @@
 //!
 //! A server also refuses requests to a webhook that it hasn't received yet. It offers those too, and
 //! remembers them until it knows whether the webhook pages.
+//!
+//! A key's refused resolution is offered in the same way, for the check in `resolutions.rs`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,6 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use super::AlertPosts;
 use super::losses::{LOSSES_MAX, Loss};
+use super::resolutions::RefusedKey;
 use crate::bugs::bug;
 use crate::chat::features::room::webhooks::StoredWebhook;
 use crate::chat::state::ReplicatedState;
@@ -31,6 +34,8 @@ use crate::wire::session::ErrorReason;
 pub(crate) const LOSS_EVENT: u16 = 36;
 /// How often a loss is offered.
 const OFFER_INTERVAL: Duration = Duration::from_secs(1);
+/// The most refused resolutions that are offered at a time.
+const RESOLUTIONS_PER_OFFER: usize = 64;
 /// How long a refusal waits for its webhook, which may have been lost in a restore.
 const WEBHOOK_WAIT: Duration = Duration::from_hours(24);
 
@@ -40,6 +45,10 @@ enum Step {
     Offer,
     /// The webhook has an open alert about that or can't page, or the sender's health check fails.
     Confirm,
+    /// The resolution of the key with this fingerprint was refused, and has not been checked.
+    OfferResolution(u64),
+    /// That key needs no further loss alert.
+    ConfirmResolution(u64),
 }
 
 impl Step {
@@ -87,7 +96,9 @@ pub(super) struct Refusals {
 impl AlertPosts {
     /// When [`offer_due`] next has something to do.
     pub(crate) fn next_offer(&self) -> Option<Time> {
-        self.webhooks_to_offer().next().map(|_| self.refusals.not_before)
+        let has_offer = self.webhooks_to_offer().next().is_some()
+            || self.resolutions.offered().next().is_some();
+        has_offer.then_some(self.refusals.not_before)
     }
 
     fn webhooks_to_offer(&self) -> impl Iterator<Item = AccountId> {
@@ -129,6 +140,26 @@ pub(crate) fn on_refused(
     is_new.then_some(name)
 }
 
+/// Records that this server has refused the resolution of a key.
+pub(crate) fn on_resolution_refused(
+    chat: &mut Chat,
+    now: Now,
+    webhook: AccountId,
+    fingerprint: u64,
+) {
+    let is_offered = true;
+    chat.alert_posts.resolutions.add(now.time, RefusedKey { webhook, fingerprint }, is_offered);
+
+    // This server may stop at any moment, so the key doesn't wait for the next offers.
+    chat.ephemeral_outbox.push(Step::OfferResolution(fingerprint).event(webhook));
+}
+
+/// Ends the check of a refused resolution, here and at the peers.
+pub(super) fn confirm_resolution(chat: &mut Chat, key: RefusedKey) {
+    chat.alert_posts.resolutions.remove(key);
+    chat.ephemeral_outbox.push(Step::ConfirmResolution(key.fingerprint).event(key.webhook));
+}
+
 /// Offers the refusals to the peers, if it is time to.
 pub(crate) fn offer_due(chat: &mut Chat, node: &Node, now: Now) {
     let posts = &mut chat.alert_posts;
@@ -152,6 +183,10 @@ pub(crate) fn offer_due(chat: &mut Chat, node: &Node, now: Now) {
         let offers = posts.webhooks_to_offer().map(|webhook| Step::Offer.event(webhook));
         chat.ephemeral_outbox.extend(offers);
     }
+
+    for key in posts.resolutions.offered().take(RESOLUTIONS_PER_OFFER) {
+        chat.ephemeral_outbox.push(Step::OfferResolution(key.fingerprint).event(key.webhook));
+    }
 }
 
 /// Handles a peer's [`LOSS_EVENT`].
@@ -162,6 +197,14 @@ pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, now: Now, event: &RawE
         Ok(Step::Confirm) => {
             chat.alert_posts.losses.pending.remove(&loss);
             chat.alert_posts.refusals.not_received.remove(&loss.webhook);
+        }
+        Ok(Step::OfferResolution(fingerprint)) => {
+            let key = RefusedKey { webhook: event.account, fingerprint };
+            let is_offered = !chat.can_write_alerts(node, now);
+            chat.alert_posts.resolutions.add(now.time, key, is_offered);
+        }
+        Ok(Step::ConfirmResolution(fingerprint)) => {
+            chat.alert_posts.resolutions.remove(RefusedKey { webhook: event.account, fingerprint });
         }
         Err(_) => {
             // A step from a newer server.

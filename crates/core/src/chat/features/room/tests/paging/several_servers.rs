@@ -456,6 +456,26 @@ impl Setup {
         name
     }
 
+    /// Tells the third server, as its gateway does, that it has refused the resolution of a key.
+    fn refuse_resolution(&mut self, key: u64) {
+        let now = self.cluster.servers.now_of(THIRD);
+        let replica = self.cluster.servers.replicas[THIRD].as_mut().unwrap();
+        replica.on_resolution_refused(now, &self.secret, key);
+        self.refuse_briefly(&self.secret.clone());
+    }
+
+    /// Three servers, of which the third has a full disk, and has used up the day's loss alert. Key
+    /// 1 has fired since, and both alerts are acknowledged.
+    fn after_first_refusal() -> Self {
+        let mut setup = Self::new();
+        setup.fill_disk(THIRD);
+        setup.refuse_at_third();
+        setup.succeeds(0, &setup.keyed(firing(1)));
+        setup.acknowledge();
+        assert_eq!(setup.alerts_at_first(), 2);
+        setup
+    }
+
     fn add_webhook(&mut self, pages: bool) -> Secret {
         let webhook = CreateWebhook::new(RoomId::public("ops"), "second".into());
         if pages {
@@ -559,4 +579,47 @@ fn a_refusal_for_a_webhook_that_has_not_arrived_is_a_loss_if_that_pages() {
         assert_eq!(setup.alerts_at_first(), usize::from(pages));
         assert_eq!(setup.silent_losses(), [false; 3]);
     }
+}
+
+#[test]
+fn acknowledgement_hides_no_outage_after_a_second_refusal_on_one_day() {
+    let mut setup = Setup::after_first_refusal();
+    for _ in 0..2 {
+        setup.refuse_resolution(1);
+        setup.cluster.pass(5000);
+        assert_eq!(setup.alerts_at_first(), 3, "the key's message causes one loss alert");
+        setup.acknowledge();
+    }
+
+    setup.succeeds(1, &setup.keyed(firing(1)));
+    setup.cluster.pass(1000);
+    let states = states_on(&setup.cluster.servers.disks[0]);
+    assert_eq!(states.iter().filter(|(state, _)| *state == Firing).count(), 1);
+}
+
+#[test]
+fn refused_resolution_outlasts_a_partition_and_its_server() {
+    let mut setup = Setup::after_first_refusal();
+    setup.cluster.servers.unlink(THIRD);
+    setup.refuse_resolution(1);
+    setup.cluster.pass(60_000);
+    assert_eq!(setup.alerts_at_first(), 2);
+
+    setup.cluster.heal();
+    setup.cluster.pass(1500);
+    setup.cluster.servers.kill(THIRD);
+    setup.cluster.pass(5000);
+    assert_eq!(setup.alerts_at_first(), 3);
+}
+
+#[test]
+fn refused_resolution_pages_nobody_if_its_key_does_not_fire_or_a_copy_resolves_it() {
+    let mut setup = Setup::after_first_refusal();
+    setup.refuse_resolution(2);
+    setup.refuse_resolution(1);
+    setup.cluster.pass(1000);
+    setup.succeeds(1, &setup.keyed(resolved(1)));
+
+    setup.cluster.pass(10_000);
+    assert_eq!(setup.alerts_at_first(), 2);
 }
