@@ -188,6 +188,7 @@ fn a_dead_server_is_replaced_and_deletes_its_keys_when_it_returns() {
     assert!(!cluster.secrets(2).is_empty());
     assert!(ok(cluster.run(2, &["run"])).contains("has been removed from the cluster"));
     assert_eq!(cluster.secrets(2), [""; 0]);
+    refused(cluster.run(2, &["status"]), "no longer in the cluster, and has deleted its keys");
 }
 
 #[test]

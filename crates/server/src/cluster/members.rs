@@ -202,10 +202,10 @@ fn describe_departure(name: &ServerName, address: Option<Address>) -> String {
     )
 }
 
-/// Whether a server's own roster no longer lists its name.
+/// Whether a server has learned of its removal. Its roster may list a successor with the same name.
 pub(super) fn has_left(config: &Config) -> bool {
     let Ok(Some(stored)) = roster_file::read(&config.data) else { return false };
-    stored.view.roster.named(&config.name).is_none()
+    stored.view.roster.named(&config.name).is_none() || authority::was_removed(config)
 }
 
 /// Tells all `running` servers of this machine the new address of the server `name`, and prints the
