@@ -54,7 +54,7 @@ impl Replica {
     /// Whether a deleted room's messages can't be erased yet. That is so while a server that is away
     /// may have a private room with the same name.
     pub fn has_delayed_deletions(&self) -> bool {
-        self.replicated_state().deletions_without_cutoff().next().is_some()
+        self.chat.state.deletions_without_cutoff().next().is_some()
     }
 
     /// Whether this server and its linked peers include a majority of the voters.
