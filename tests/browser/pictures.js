@@ -18,13 +18,13 @@ const clara = await new_user("Clara Weiß", 1000);
 const convert = (...args) => execFileSync("convert", args);
 
 async function capture(user, name) {
+  await user.page.mouse.move(0, 0);
   const file = join(folder, `${name}.png`);
   writeFileSync(file, await user.page.screenshot({ animations: "disabled" }));
   return file;
 }
 
 async function picture(user, name) {
-  await user.page.mouse.move(0, 0);
   convert(await capture(user, name), "-strip", "+dither", "-colors", "255", `${PICTURES}/guide-${name}.png`);
 }
 
@@ -89,7 +89,10 @@ async function plan_the_week() {
 async function catch_up() {
   await ann.page.setViewportSize(WIDE_WINDOW);
   await ann.from_home(/^Activity/);
-  await ann.find(".open-item", "cake");
+
+  // The sample team's reports come first, which only moderators see.
+  const mention = await ann.find(".open-item", "cake");
+  await mention.evaluate((item) => item.closest("li").scrollIntoView({ block: "start" }));
   await picture(ann, "activity");
   await (await ann.find(".open-item", "long hose")).click();
   await ann.find(".panel .message", "long hose");
