@@ -311,7 +311,7 @@ fn responsive_peers(node: &Node) -> impl Iterator<Item = &ServerName> {
 
 /// Whether this server may lack events that the others have, and so must leave notifying to them.
 /// One that is being removed loses its links, and may never learn more.
-fn may_be_behind(node: &Node) -> bool {
+pub(crate) fn may_be_behind(node: &Node) -> bool {
     node.state() == ServerState::CatchingUp
         || (node.is_withdrawn() && !bug!(PagesWhileWithdrawn))
         || node.is_departing()

@@ -15,13 +15,13 @@ use super::stored::StoredAlert;
 use super::writer::AlertWriter;
 use crate::chat::Chat;
 use crate::chat::features::room::paging::LossCause;
+use crate::chat::notifications::push::may_be_behind;
 use crate::io::Output;
 use crate::node::Node;
 use crate::store::{Query, Rows};
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, ReadToken};
 use crate::types::time::{Now, Time};
-use crate::wire::session::ServerState;
 
 /// The most losses in one batch. Each looks up about 150 IDs.
 const LOSSES_PER_BATCH: usize = 8;
@@ -168,7 +168,7 @@ impl Chat {
     /// Whether this server can write, and is not about to learn that another has done the work.
     pub(super) fn can_write_alerts(&self, node: &Node, now: Now) -> bool {
         node.writable().is_ok()
-            && node.state() != ServerState::CatchingUp
+            && !may_be_behind(node)
             && !self.alert_posts.stalls.is_catching_up(node, now.time)
     }
 }

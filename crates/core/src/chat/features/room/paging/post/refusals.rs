@@ -45,10 +45,10 @@ enum Step {
     Offer,
     /// The webhook has an open alert about that or can't page, or the sender's health check fails.
     Confirm,
-    /// The resolution of the key with this fingerprint was refused, and has not been checked.
-    OfferResolution(u64),
+    /// The resolution of a key was refused `age` ago, and has not been checked.
+    OfferResolution { fingerprint: u64, age: Duration },
     /// That key needs no further loss alert.
-    ConfirmResolution(u64),
+    ConfirmResolution { fingerprint: u64 },
 }
 
 impl Step {
@@ -96,8 +96,7 @@ pub(super) struct Refusals {
 impl AlertPosts {
     /// When [`offer_due`] next has something to do.
     pub(crate) fn next_offer(&self) -> Option<Time> {
-        let has_offer = self.webhooks_to_offer().next().is_some()
-            || self.resolutions.offered().next().is_some();
+        let has_offer = self.webhooks_to_offer().next().is_some() || self.resolutions.has_offer();
         has_offer.then_some(self.refusals.not_before)
     }
 
@@ -147,17 +146,24 @@ pub(crate) fn on_resolution_refused(
     webhook: AccountId,
     fingerprint: u64,
 ) {
+    let age = Duration::ZERO;
     let is_offered = true;
-    chat.alert_posts.resolutions.add(now.time, RefusedKey { webhook, fingerprint }, is_offered);
+    chat.alert_posts.resolutions.add(
+        now.time,
+        RefusedKey { webhook, fingerprint },
+        age,
+        is_offered,
+    );
 
     // This server may stop at any moment, so the key doesn't wait for the next offers.
-    chat.ephemeral_outbox.push(Step::OfferResolution(fingerprint).event(webhook));
+    chat.ephemeral_outbox.push(Step::OfferResolution { fingerprint, age }.event(webhook));
 }
 
 /// Ends the check of a refused resolution, here and at the peers.
 pub(super) fn confirm_resolution(chat: &mut Chat, key: RefusedKey) {
     chat.alert_posts.resolutions.remove(key);
-    chat.ephemeral_outbox.push(Step::ConfirmResolution(key.fingerprint).event(key.webhook));
+    let step = Step::ConfirmResolution { fingerprint: key.fingerprint };
+    chat.ephemeral_outbox.push(step.event(key.webhook));
 }
 
 /// Offers the refusals to the peers, if it is time to.
@@ -184,8 +190,9 @@ pub(crate) fn offer_due(chat: &mut Chat, node: &Node, now: Now) {
         chat.ephemeral_outbox.extend(offers);
     }
 
-    for key in posts.resolutions.offered().take(RESOLUTIONS_PER_OFFER) {
-        chat.ephemeral_outbox.push(Step::OfferResolution(key.fingerprint).event(key.webhook));
+    for (key, age) in posts.resolutions.offered(now.time).take(RESOLUTIONS_PER_OFFER) {
+        let step = Step::OfferResolution { fingerprint: key.fingerprint, age };
+        chat.ephemeral_outbox.push(step.event(key.webhook));
     }
 }
 
@@ -198,12 +205,12 @@ pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, now: Now, event: &RawE
             chat.alert_posts.losses.pending.remove(&loss);
             chat.alert_posts.refusals.not_received.remove(&loss.webhook);
         }
-        Ok(Step::OfferResolution(fingerprint)) => {
+        Ok(Step::OfferResolution { fingerprint, age }) => {
             let key = RefusedKey { webhook: event.account, fingerprint };
             let is_offered = !chat.can_write_alerts(node, now);
-            chat.alert_posts.resolutions.add(now.time, key, is_offered);
+            chat.alert_posts.resolutions.add(now.time, key, age, is_offered);
         }
-        Ok(Step::ConfirmResolution(fingerprint)) => {
+        Ok(Step::ConfirmResolution { fingerprint }) => {
             chat.alert_posts.resolutions.remove(RefusedKey { webhook: event.account, fingerprint });
         }
         Err(_) => {

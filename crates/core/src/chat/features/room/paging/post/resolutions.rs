@@ -37,8 +37,19 @@ pub(super) struct RefusedKey {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Check {
     due: Time,
+    /// When this server last learned of a refusal.
+    learned: Time,
+    /// How long before that the latest refusal was. Unlike a time, this needs no agreement of clocks.
+    age: Duration,
     /// Whether the peers are asked to do it too, because this server may be unable to.
     is_offered: bool,
+}
+
+impl Check {
+    /// The time since the latest refusal.
+    fn age_at(self, now: Time) -> Duration {
+        self.age.saturating_add(now.since(self.learned))
+    }
 }
 
 /// The keys that have yet to be checked.
@@ -48,11 +59,17 @@ pub(super) struct RefusedResolutions {
 }
 
 impl RefusedResolutions {
-    pub(super) fn add(&mut self, now: Time, key: RefusedKey, is_offered: bool) {
-        if self.pending.len() < PENDING_MAX {
-            let check = Check { due: now + COPY_DELAY, is_offered };
-            self.pending.entry(key).or_insert(check).is_offered |= is_offered;
+    /// Adds a key whose resolution was refused `age` ago.
+    pub(super) fn add(&mut self, now: Time, key: RefusedKey, age: Duration, is_offered: bool) {
+        if self.pending.len() >= PENDING_MAX {
+            return;
         }
+
+        let new_check = Check { due: now + COPY_DELAY, learned: now, age, is_offered };
+        let check = self.pending.entry(key).or_insert(new_check);
+        check.age = check.age_at(now).min(age);
+        check.learned = now;
+        check.is_offered |= is_offered;
     }
 
     pub(super) fn remove(&mut self, key: RefusedKey) {
@@ -67,8 +84,14 @@ impl RefusedResolutions {
         self.pending.iter().filter(move |(_, check)| check.due <= now).map(|(key, _)| *key)
     }
 
-    pub(super) fn offered(&self) -> impl Iterator<Item = RefusedKey> {
-        self.pending.iter().filter(|(_, check)| check.is_offered).map(|(key, _)| *key)
+    pub(super) fn has_offer(&self) -> bool {
+        self.pending.values().any(|check| check.is_offered)
+    }
+
+    /// The keys to offer, each with the time since its refusal.
+    pub(super) fn offered(&self, now: Time) -> impl Iterator<Item = (RefusedKey, Duration)> {
+        let offered = self.pending.iter().filter(|(_, check)| check.is_offered);
+        offered.map(move |(key, check)| (*key, check.age_at(now)))
     }
 }
 
@@ -96,6 +119,10 @@ impl RefusedKey {
         candidates: &[StoredAlert],
         durable_seq: u64,
     ) -> Result<(), Refusal> {
+        // A peer may have confirmed it during the read.
+        let pending = &writer.chat.alert_posts.resolutions.pending;
+        let Some(check) = pending.get(&self).copied() else { return Ok(()) };
+
         let is_outdated = [self.fingerprint, LossCause::Unwritable.fingerprint()]
             .into_iter()
             .any(|fingerprint| writer.is_read_outdated(self.webhook, fingerprint, durable_seq));
@@ -104,7 +131,8 @@ impl RefusedKey {
         }
 
         let now_ms = writer.now_ms();
-        if let Some(alert) = self.missing_loss_alert(candidates, now_ms)
+        let age_ms = u64::try_from(check.age_at(writer.now.time).as_millis()).unwrap_or(u64::MAX);
+        if let Some(alert) = self.missing_loss_alert(candidates, now_ms.saturating_sub(age_ms))
             && let Some(template) = AlertTemplate::for_webhook(writer.chat, now_ms, self.webhook)
         {
             writer.post(&template, Loss::refusal(self.webhook).report(), alert.mid)?;
@@ -115,23 +143,24 @@ impl RefusedKey {
         Ok(())
     }
 
-    /// The loss alert to post, if the key's ongoing message is newer than all that exist.
-    fn missing_loss_alert(self, candidates: &[StoredAlert], now_ms: u64) -> Option<Identity> {
+    /// The loss alert to post, if the key's ongoing message is newer than all that exist, and had
+    /// fired by `refused_ms`.
+    fn missing_loss_alert(self, candidates: &[StoredAlert], refused_ms: u64) -> Option<Identity> {
         let of_webhook = candidates.iter().filter(|stored| stored.message.account == self.webhook);
-        let refusal_ms = latest_refusal_ms(of_webhook.clone());
+        let reported_ms = latest_refusal_ms(of_webhook.clone());
 
         let messages = of_webhook.filter(|stored| {
             stored.report().is_some_and(|shown| shown.fingerprint == self.fingerprint)
         });
         let resolved_ms = messages.clone().filter_map(|stored| stored.report()?.resolved_ms).max();
-        let ongoing = messages.filter(|stored| is_ongoing(stored, resolved_ms, now_ms));
+        let ongoing = messages.filter(|stored| is_ongoing(stored, resolved_ms, refused_ms));
         let newest = ongoing.max_by_key(|stored| stored.started_ms())?;
 
         let fired_ms = newest.content.as_ref()?.fired_ms;
-        let is_covered = refusal_ms.is_some_and(|refusal_ms| fired_ms < refusal_ms);
+        let is_covered = reported_ms.is_some_and(|reported_ms| fired_ms < reported_ms);
         let alert = loss_alert_for(newest.message);
         let exists = candidates.iter().any(|stored| stored.message == alert);
-        (!is_covered && !exists).then_some(alert)
+        (fired_ms <= refused_ms && !is_covered && !exists).then_some(alert)
     }
 }
 

@@ -623,3 +623,14 @@ fn refused_resolution_pages_nobody_if_its_key_does_not_fire_or_a_copy_resolves_i
     setup.cluster.pass(10_000);
     assert_eq!(setup.alerts_at_first(), 2);
 }
+
+#[test]
+fn refused_resolution_causes_no_loss_alert_for_the_keys_next_outage() {
+    let mut setup = Setup::after_first_refusal();
+    setup.succeeds(0, &setup.keyed(resolved(1)));
+    setup.refuse_resolution(1);
+    setup.succeeds(0, &setup.keyed(firing(1)));
+
+    setup.cluster.pass(10_000);
+    assert_eq!(setup.alerts_at_first(), 3);
+}
