@@ -150,7 +150,7 @@ pub struct Chat {
     last_ticket: Arc<AtomicU64>,
     /// Limits the number of unanswered messages, each of which holds one permit.
     window: Arc<Semaphore>,
-    /// The session's state. The task publishes this value and the next four.
+    /// The session's state. The task publishes this value and the next five.
     state: watch::Receiver<State>,
     /// The detailed reasons for recent refusals, for [`Self::why`].
     refusals: watch::Receiver<Refusals>,
@@ -158,6 +158,8 @@ pub struct Chat {
     removals: watch::Receiver<Removals>,
     /// See [`Self::is_cut_off`].
     is_cut_off: watch::Receiver<bool>,
+    /// See [`Self::is_server_cut_off`].
+    is_server_cut_off: watch::Receiver<bool>,
     /// Whether a message that is only stored may be replicated within seconds.
     may_reach_majority: watch::Receiver<bool>,
     /// The timeout of a call, including failovers.
@@ -378,6 +380,7 @@ impl Chat {
             refusals,
             removals: task.removals(),
             is_cut_off: task.watch_cut_off(),
+            is_server_cut_off: task.watch_server_cut_off(),
             may_reach_majority: task.watch_majority(),
             patience,
             left: Arc::new(left),
@@ -430,6 +433,13 @@ impl Chat {
     /// The session keeps looking, and moves by itself.
     pub fn is_cut_off(&self) -> bool {
         *self.is_cut_off.borrow()
+    }
+
+    /// Like [`Self::is_cut_off`], but also true during the first seconds of the search for a better
+    /// server. Use this to judge an answer that has just arrived.
+    #[doc(hidden)]
+    pub fn is_server_cut_off(&self) -> bool {
+        *self.is_server_cut_off.borrow()
     }
 
     /// Waits until [`Self::is_cut_off`] differs from `known`, and returns its new value. Returns
@@ -593,6 +603,7 @@ mod tests {
             refusals: watch::channel(Refusals::default()).1,
             removals: watch::channel(Removals::default()).1,
             is_cut_off,
+            is_server_cut_off: watch::channel(false).1,
             may_reach_majority: watch::channel(true).1,
             patience: Duration::ZERO,
             left: Arc::default(),

@@ -98,6 +98,19 @@ fn payload(status: &str, started: &str, hosts: impl IntoIterator<Item = String>)
 }
 
 #[test]
+fn acknowledging_warns_of_lost_contact_before_the_other_servers_have_timed_out() {
+    let team = Team::new(3);
+    team.cluster.wait_converged();
+    for server in ["s2", "s3"] {
+        team.cluster.ok(&["pause", server]);
+    }
+    team.cluster.wait_for_log("s1", "the loss of the majority", |line| line.contains("no quorum"));
+
+    let ran = team.bob.on("s1").run(&["paging", "acknowledge", "alerts"]);
+    assert!(ran.errors.contains("may be open there"), "{ran:?}");
+}
+
+#[test]
 fn acknowledging_all_alerts_warns_while_only_one_server_has_that() {
     let team = Team::new(3);
     let firing = payload("firing", "2020-01-01T00:00:00Z", ["db1".to_owned()]);
@@ -416,14 +429,17 @@ fn report_and_resolution_that_a_withdrawn_server_refuses_are_reported_as_lost() 
     wait_for_loss_alerts(1);
     assert!(team.cluster.log_of("s1").contains("an alert was refused"));
 
-    // That alert doesn't cover a key that fires later.
-    assert_eq!(team.post(1, r#"{"key":"db1","status":"firing","text":"Full"}"#).status, 200);
-    assert_eq!(team.post(0, r#"{"key":"db1","status":"resolved"}"#).status, 503);
-    wait_for_loss_alerts(2);
+    // That alert doesn't cover the keys that fire later, which s1 knows nothing of.
+    for (key, loss_alerts) in [("db1", 2), ("db2", 3)] {
+        let report = |status: &str| json!({ "key": key, "status": status }).to_string();
+        assert_eq!(team.post(1, &report("firing")).status, 200);
+        assert_eq!(team.post(0, &report("resolved")).status, 503);
+        wait_for_loss_alerts(loss_alerts);
+    }
 
     faults.heal();
     wait_for_ready("s1");
-    team.wait_for_states(&["firing"; 3]);
+    team.wait_for_states(&["firing"; 5]);
 }
 
 /// The steps are in `tests/browser/paging.js`.

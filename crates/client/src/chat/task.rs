@@ -96,6 +96,8 @@ pub(super) struct Task {
     removals: watch::Sender<Removals>,
     /// Whether the session's server is cut off, and the client has found no better one.
     is_cut_off: watch::Sender<bool>,
+    /// Whether the session's server is cut off, even if the client may still find a better one.
+    is_server_cut_off: watch::Sender<bool>,
     /// Whether a message that is only stored can be expected to be replicated soon.
     may_reach_majority: watch::Sender<bool>,
     /// The send window, which limits the number of unanswered messages. `Chat` takes a permit for
@@ -144,6 +146,7 @@ impl Task {
             refusals,
             removals: watch::Sender::default(),
             is_cut_off: watch::Sender::new(false),
+            is_server_cut_off: watch::Sender::new(false),
             may_reach_majority: watch::Sender::new(true),
             window,
             queued_events: VecDeque::new(),
@@ -163,6 +166,10 @@ impl Task {
 
     pub(super) fn watch_cut_off(&self) -> watch::Receiver<bool> {
         self.is_cut_off.subscribe()
+    }
+
+    pub(super) fn watch_server_cut_off(&self) -> watch::Receiver<bool> {
+        self.is_server_cut_off.subscribe()
     }
 
     pub(super) fn watch_majority(&self) -> watch::Receiver<bool> {
@@ -213,6 +220,7 @@ impl Task {
                 }
             }
 
+            self.is_server_cut_off.send_replace(self.driver.client().is_server_cut_off());
             self.may_reach_majority.send_replace(self.driver.client().may_reach_majority());
             self.answer_level_waiters();
             if self.account.is_save_due() {

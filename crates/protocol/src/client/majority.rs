@@ -77,6 +77,13 @@ impl Client {
         self.is_cut_off
     }
 
+    /// Whether the server has no majority. Unlike [`Self::is_cut_off`], this is true as soon as the
+    /// server says so, while the client may still find a better one.
+    #[doc(hidden)]
+    pub const fn is_server_cut_off(&self) -> bool {
+        self.is_cut_off || self.search.is_some()
+    }
+
     /// Whether a stored message can be expected to be replicated within seconds, possibly after a
     /// move to another server. That is not so in three cases:
     ///

@@ -120,7 +120,7 @@ fn describe_acknowledged(count: Option<u64>) -> String {
 
 /// Warns if what the server has just said about open alerts may not hold for the other servers.
 fn warn_if_cut_off(chat: &Chat) {
-    if chat.is_cut_off() {
+    if chat.is_server_cut_off() {
         warn(
             "this server has lost contact with the others, or can't store messages. Alerts may be \
              open there and go on paging. Try another server.",
