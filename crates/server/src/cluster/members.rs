@@ -190,7 +190,8 @@ fn describe_departure(name: &ServerName, address: Option<Address>) -> String {
     {
         if !address.answers() {
             return format!(
-                "{name} has stopped, which deletes its keys. Its messages stay on its disk."
+                "{name} has stopped answering. Run `chatty-server status` there to confirm that it has deleted \
+                 its keys. It can't do that if its disk has failed, so wipe such a disk before you discard it."
             );
         }
         std::thread::sleep(Duration::from_millis(100));
