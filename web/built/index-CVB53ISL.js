@@ -1,1 +1,0 @@
-import"./part-chunk-BOCHFDKC.js";import"./part-chunk-TBK4KZTK.js";import"./part-chunk-2DUWVUNF.js";

@@ -1,0 +1,1 @@
+import{ca as a,da as b}from"./part-chunk-XR2RZLZ7.js";import"./part-chunk-LMVRYMA5.js";import"./part-chunk-FGV5DVY4.js";import"./part-chunk-TBK4KZTK.js";import"./part-chunk-2DUWVUNF.js";export{b as App,a as renderFirstScreen};

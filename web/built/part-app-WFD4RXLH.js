@@ -1,1 +1,0 @@
-import{ca as a,da as b}from"./part-chunk-3B2AX3JU.js";import"./part-chunk-BOCHFDKC.js";import"./part-chunk-GOFYK6R7.js";import"./part-chunk-TBK4KZTK.js";import"./part-chunk-2DUWVUNF.js";export{b as App,a as renderFirstScreen};
