@@ -526,6 +526,11 @@ registers! {
         /// Until this write, a kick or a ban mask kept an app's responsible user out of its room.
         readmission(room: RoomId, user: AccountId) at (room, user.bits()) => (), Last;
     }
+    ALERT_REFUSED = 105 since 8, revokes Nothing, notifies [] {
+        /// When a webhook last posted that a server had refused a report, in Unix milliseconds. It
+        /// outlasts that message, which a moderator may delete.
+        alert_refused(webhook: AccountId) at (cluster(), webhook.bits()) => u64, Last;
+    }
 }
 
 /// The subject of the `status` register, which follows the subjects of the [`ProfileField`]s.

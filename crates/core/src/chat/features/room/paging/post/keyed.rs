@@ -13,6 +13,7 @@ use super::stored::{StoredAlert, message_of};
 use super::writer::EditReason;
 use crate::bugs::bug;
 use crate::chat::features::room::paging::LossCause;
+use crate::chat::registers;
 use crate::chat::sessions::messages::recent::MidLookup;
 use crate::store::is_before_cutoff;
 use crate::types::alert::{AlertContent, PAGES_FOR_MS, Report};
@@ -104,9 +105,11 @@ impl ReportApplier<'_, '_> {
     }
 
     /// When a resolution may last have been lost: by a restore, or by a server that refused it. The
-    /// latter is known from the webhook's loss alert.
+    /// latter is known from the webhook's loss alert, or from the register that is written with it.
     fn latest_loss_ms(&self) -> Option<u64> {
-        latest_refusal_ms(self.candidates.iter()).max(self.writer.chat.state.restored_ms)
+        let state = &self.writer.chat.state;
+        let recorded_ms = state.get(registers::alert_refused(self.template.webhook.account));
+        latest_refusal_ms(self.candidates.iter()).max(recorded_ms).max(state.restored_ms)
     }
 
     /// Makes a firing message show another report, without changing when it pages.

@@ -21,9 +21,11 @@ use crate::chat::features::Refusal;
 use crate::chat::features::room::paging::LossCause;
 use crate::chat::features::room::webhooks::StoredWebhook;
 use crate::chat::notifications::push::open_alerts::OpenAlerts;
+use crate::chat::registers;
+use crate::chat::sessions::rooms::creations::append_without_author;
 use crate::types::alert::Report;
 use crate::types::event::Identity;
-use crate::types::id::AccountId;
+use crate::types::id::{AccountId, Mid, RoomId};
 
 /// The most losses that are remembered. There are a few causes for each of 200 webhooks.
 pub(super) const LOSSES_MAX: usize = 4096;
@@ -129,7 +131,7 @@ impl Loss {
         self.cause != LossCause::TooManyOpen
     }
 
-    pub(super) fn report(self) -> Report {
+    fn report(self) -> Report {
         Report {
             fingerprint: self.cause.fingerprint(),
             title: self.cause.title().into(),
@@ -165,8 +167,7 @@ impl Loss {
         }
 
         let now_ms = writer.now_ms();
-        let report = self.report();
-        let ids = AlertIds::of(&report, now_ms);
+        let ids = AlertIds::of(&self.report(), now_ms);
 
         let recent: Vec<&StoredAlert> = candidates
             .iter()
@@ -192,12 +193,29 @@ impl Loss {
             return Ok(());
         };
         let mid = ids.for_new_message(writer.chat.state.cutoff_ms(template.webhook.room), now_ms);
-        writer.post(&template, report, mid)?;
+        self.write(writer, &template, mid)?;
 
         // The new alert also stands for the losses that were silent.
         let losses = &mut writer.chat.alert_posts.losses;
         losses.mark_reported(self, now_ms + DAY_MS);
         losses.silent_until_ms.remove(&self);
+        Ok(())
+    }
+
+    /// Writes an alert for this loss, regardless of earlier ones.
+    pub(super) fn write(
+        self,
+        writer: &mut AlertWriter<'_>,
+        template: &AlertTemplate,
+        mid: Mid,
+    ) -> Result<(), Refusal> {
+        writer.post(template, self.report(), mid)?;
+
+        // While some server is too old for the register, the alert is the only record.
+        if self.cause == LossCause::Unwritable {
+            let change = registers::alert_refused(self.webhook).change(&writer.now_ms());
+            append_without_author(writer.node, writer.now, RoomId::cluster(), &change);
+        }
         Ok(())
     }
 }

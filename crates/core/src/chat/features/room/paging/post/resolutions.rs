@@ -135,8 +135,7 @@ impl RefusedKey {
         if let Some(alert) = self.missing_loss_alert(candidates, now_ms.saturating_sub(age_ms))
             && let Some(template) = AlertTemplate::for_webhook(writer.chat, now_ms, self.webhook)
         {
-            writer.post(&template, Loss::refusal(self.webhook).report(), alert.mid)?;
-            return Ok(());
+            return Loss::refusal(self.webhook).write(writer, &template, alert.mid);
         }
 
         refusals::confirm_resolution(writer.chat, self);

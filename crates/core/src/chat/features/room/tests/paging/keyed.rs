@@ -266,3 +266,19 @@ fn acknowledgement_hides_no_outage_after_a_refusal() {
     setup.fire_with_label(1);
     assert_eq!(setup.alerts(), [(Acknowledged, 1); 3]);
 }
+
+#[test]
+fn refusal_counts_after_its_alert_is_deleted() {
+    let mut setup = Setup::new();
+    setup.fire_with_label(1);
+    setup.acknowledge();
+    setup.world.pass_ms(1000);
+    let refusal = ReportLostAlerts::new(setup.secret.clone(), LossCause::Unwritable);
+    assert_eq!(setup.send(&refusal), "done");
+    setup.world.pass_ms(1000);
+    setup.delete_newest();
+    setup.world.pass_ms(1000);
+
+    setup.fire_with_label(1);
+    assert_eq!(setup.alerts(), [(Acknowledged, 1), (Firing, 0)]);
+}
