@@ -21,6 +21,9 @@ use rustls::pki_types::pem::PemObject as _;
 
 use super::{Address, Outcome, dns, service};
 
+/// What to do about the keys of a removed server whose disk can't be written.
+const FAILED_DISK_ADVICE: &str = "If its disk has failed, it keeps them until it is started again, so wipe that disk before you discard it.";
+
 /// The fingerprint of the certificate authority that a server trusts.
 pub(super) fn fingerprint(config: &Config) -> Outcome<Fingerprint> {
     let pem = files::read(&config.authority)?;
@@ -167,7 +170,10 @@ pub(crate) fn remove(running: &[Config], name: &ServerName) -> Outcome {
                 "{name} has stopped and deleted its keys. Its messages are still in {}.",
                 target.data.display()
             ),
-            false => format!("{name} stops once a majority of the others have confirmed this."),
+            false => format!(
+                "{name} still has its keys. It deletes them and stops once a majority of the others have \
+                 confirmed this. {FAILED_DISK_ADVICE}"
+            ),
         });
     } else if !has_old_keys {
         print_err(describe_departure(name, remote_address));
@@ -191,7 +197,7 @@ fn describe_departure(name: &ServerName, address: Option<Address>) -> String {
         if !address.answers() {
             return format!(
                 "{name} has stopped answering. Run `chatty-server status` there to confirm that it has deleted \
-                 its keys. It can't do that if its disk has failed, so wipe such a disk before you discard it."
+                 its keys. {FAILED_DISK_ADVICE}"
             );
         }
         std::thread::sleep(Duration::from_millis(100));
