@@ -90,7 +90,13 @@ const commands = {
   taps: (tab, selector) => tabs[tab].locator(selector).click(),
   hovers: (tab, selector) => tabs[tab].locator(selector).hover(),
   /** Waits until exactly one element matches and is visible. */
-  finds: (tab, selector) => tabs[tab].locator(selector).waitFor(),
+  async finds(tab, selector) {
+    try {
+      await tabs[tab].locator(selector).waitFor();
+    } catch (error) {
+      throw new Error(`${error}\nThe page shows:\n${await tabs[tab].locator("body").ariaSnapshot()}`, { cause: error });
+    }
+  },
   reads: (tab, field) => tabs[tab].getByLabel(field, { exact: true }).inputValue(),
   fills: (tab, field, text) => tabs[tab].getByLabel(field, { exact: true }).fill(text),
   /** Returns the page's content once it differs from `before`. */
