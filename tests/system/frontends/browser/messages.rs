@@ -60,7 +60,10 @@ mod long {
         ann.fill("Search emoji", "anchor");
         ann.click_selector("[role=option][aria-label=anchor]");
         bob.click("⚓ 1: ann");
-        ann.wait_for_selector("[aria-label='⚓ 2: ann and bob'][aria-pressed=true]");
+
+        // Reactions are ordered by their IDs, whose times each client estimates for itself.
+        let both = ":is([aria-label='⚓ 2: ann and bob'], [aria-label='⚓ 2: bob and ann'])";
+        ann.wait_for_selector(&format!("{both}[aria-pressed=true]"));
 
         act(&bob, "winch", "More actions");
         bob.click("Quote and reply");
