@@ -29,6 +29,11 @@ const fn four_users(swarm: &mut Swarm) {
     swarm.programs = 2;
 }
 
+const fn only_programs(swarm: &mut Swarm) {
+    swarm.clients = 2;
+    swarm.programs = 2;
+}
+
 /// All scripts.
 pub const SCRIPTS: &[Script] = &[
     script("cut-off", 3, leaving::server_is_cut_off),
@@ -58,7 +63,9 @@ pub const SCRIPTS: &[Script] = &[
     script("ban-moves", 3, restrictions::ban_moves_with_its_author),
     script("kick-moves", 3, restrictions::kick_moves_and_appears_once),
     script("suspension-moves", 3, restrictions::suspension_moves_with_its_author),
-    script("revocation-moves", 3, restrictions::revocation_moves_with_its_author),
+    // A front end may be Ann's second device, which would be logged out when she sets a password.
+    script("revocation-moves", 3, restrictions::revocation_moves_with_its_author)
+        .with(only_programs),
     script("others-ban-moves", 3, restrictions::ban_moves_with_another_users_message),
     script("later-lift", 3, restrictions::later_lift_by_another_moderator_wins),
     script("own-later-lift", 3, restrictions::later_lift_by_the_same_user_wins),
