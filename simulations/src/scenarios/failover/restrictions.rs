@@ -171,11 +171,15 @@ pub(super) fn kick_moves_and_appears_once(context: &mut ScenarioContext<'_>) -> 
     write_secret(context, ANN)?;
     expect_secret_kept(context, &cat, bob.id)?;
 
+    // After the merge, a compaction may erase the one that loses at any time.
+    for n in [A, B] {
+        let events = context.world.servers[n].disk.logs().values().flatten();
+        let stored = events.filter(|entry| is_kick(&entry.event)).count();
+        context.require("each side has the kick or its copy", stored == 1)?;
+    }
+
     merge(context)?;
     context.advance(SHOWN_WITHIN)?;
-    let events = context.world.servers[A].disk.logs().values().flatten();
-    let stored = events.filter(|entry| is_kick(&entry.event)).count();
-    context.require("the logs have the kick and its copy", stored == 2)?;
 
     let delivered = context.received(cat.id).flat_map(entries_of);
     let kicks = delivered.filter(|entry| is_kick(&entry.event)).count();
