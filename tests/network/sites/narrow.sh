@@ -5,7 +5,8 @@ echo 'a long enough password' >"$work/10.0.0.1/tmp/password"
 as ann 1 register --password-file /tmp/password
 on 1 chatty-server config set guests no
 for n in 3 4 9; do behind_nat $n; done
-on 3 chatty-server join <links
+# Nobody can dial this server, so it joins, but fails the probe of its UDP port.
+on 3 chatty-server join <links 2>join.log || grep -q 'get no answer from s3' join.log
 urls[3]="chatty://192.168.3.2:7400/#${urls[1]##*#}"
 for n in 3 4; do cp -r "$work/10.0.0.1/root" "$work/10.0.0.$n/"; done
 curl -sf --noproxy '*' http://10.0.0.1:443/chatty.crt | openssl x509 -inform der >root.pem
