@@ -116,12 +116,11 @@ fn behind_a_line(servers: usize) -> (TestCluster, Arc<Line>) {
     (cluster, line)
 }
 
-/// Returns the server's anonymous memory in KiB. The resident memory would also count the program's
-/// pages, which the kernel loads and drops as it likes.
+/// Returns the memory usage of the server process in KiB.
 fn memory(cluster: &TestCluster, server: &str) -> i64 {
     let status = fs::read_to_string(format!("/proc/{}/status", cluster.pid(server)));
     let status = status.expect("it runs");
-    let rss = status.lines().find_map(|line| line.strip_prefix("RssAnon:")).expect("Linux has it");
+    let rss = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).expect("Linux has it");
     rss.trim().trim_end_matches(" kB").parse().expect("a number")
 }
 
